@@ -67,6 +67,13 @@ final class ClusterAdoptCommand implements Callable<Integer> {
                     "Compose hosts, or all managers of a swarm, as [USER@]HOST[:PORT] (default: the managers in the cluster file; without one, this host)")
     private List<String> destinations = new ArrayList<>();
 
+    @Option(
+            names = "--project",
+            paramLabel = "NAME",
+            description =
+                    "Turn only this Compose project of a Skep node into a stack (default HOST: the node that has it)")
+    private @Nullable String project;
+
     @Option(names = "--dry-run", description = "Print the plan, and stop")
     private boolean dryRun;
 
@@ -142,6 +149,10 @@ final class ClusterAdoptCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         format.requireDryRunForJson(dryRun);
+        if (project != null) {
+            return new ProjectConverter(terminal, options, format, timeout)
+                    .run(project, destinations, undo, dryRun, confirmed);
+        }
         String nameError = InventoryReader.nameError(name);
         if (nameError != null) {
             throw new IOException(nameError);

@@ -40,6 +40,7 @@ final class ProjectAdopter implements WorkloadAdopter {
     private static final int PARALLEL_STACKS_MAX = 4;
 
     private final CommandContext terminal;
+    private final boolean withinNode;
 
     @FunctionalInterface
     private interface Step {
@@ -47,7 +48,17 @@ final class ProjectAdopter implements WorkloadAdopter {
     }
 
     ProjectAdopter(CommandContext terminal) {
+        this(terminal, false);
+    }
+
+    private ProjectAdopter(CommandContext terminal, boolean withinNode) {
         this.terminal = terminal;
+        this.withinNode = withinNode;
+    }
+
+    /** Returns an adopter for projects that already run on Skep's engine. */
+    static ProjectAdopter withinNode(CommandContext terminal) {
+        return new ProjectAdopter(terminal, true);
     }
 
     @Override
@@ -88,15 +99,13 @@ final class ProjectAdopter implements WorkloadAdopter {
     }
 
     private void forEachStack(Target target, JsonView saved, Step step) throws IOException {
-        String ids = target.shell()
-                .run("cat \"$FILE\"\n", Map.of("FILE", AdoptionStage.DIRECTORY + "/images.json"), SCRIPT_TIMEOUT);
         StackAdoption.Site site = new StackAdoption.Site(
                 target.nodeId(),
                 target.engine(),
-                new AdoptedImages(
-                        target.engine(),
-                        JsonView.read(ids.getBytes(StandardCharsets.ISO_8859_1)).texts()),
-                image -> target.logins().getOrDefault(DockerLogins.server(UpdatedImages.registry(image)), ""),
+                new AdoptedImages(target.engine(), withinNode ? Map.of() : copiedImages(target)),
+                image -> withinNode
+                        ? ownLogin(target, image)
+                        : target.logins().getOrDefault(DockerLogins.server(UpdatedImages.registry(image)), ""),
                 target.timeout(),
                 terminal.clock());
         Map<String, Future<?>> runs = new LinkedHashMap<>();
@@ -124,6 +133,22 @@ final class ProjectAdopter implements WorkloadAdopter {
                                         : cause.getMessage()),
                         cause);
             }
+        }
+    }
+
+    private static Map<String, String> copiedImages(Target target) throws IOException {
+        String ids = target.shell()
+                .run("cat \"$FILE\"\n", Map.of("FILE", AdoptionStage.DIRECTORY + "/images.json"), SCRIPT_TIMEOUT);
+        return JsonView.read(ids.getBytes(StandardCharsets.ISO_8859_1)).texts();
+    }
+
+    /** As in {@code skep compose up}. The node has the image, so only other nodes need the login. */
+    private String ownLogin(Target target, String image) {
+        try {
+            return new DockerLogins(terminal.environment()).headerFor(image);
+        } catch (IOException e) {
+            target.progress().note("warning: continuing without a login for " + image + ": " + e.getMessage());
+            return "";
         }
     }
 

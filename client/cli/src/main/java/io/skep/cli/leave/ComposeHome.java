@@ -63,6 +63,19 @@ public record ComposeHome(String project, String directory, List<String> files, 
         List<String> standard = ComposeFiles.defaults(host.list(directory)::contains).stream()
                 .map(name -> directory + "/" + name)
                 .toList();
+        // A project that was converted on its own is not among those of the host's adoption.
+        JsonView labels = cluster.servicesOf(stack).stream()
+                .map(service -> service.at("Spec", "Labels"))
+                .filter(each -> each.text(SkepLabel.PROJECT_DIRECTORY.key()).equals(directory))
+                .findFirst()
+                .orElse(JsonView.EMPTY);
+        List<String> converted = paths(labels.text(SkepLabel.PROJECT_FILES.key()), directory);
+        List<String> variables = paths(labels.text(SkepLabel.PROJECT_ENV_FILES.key()), directory);
+        if (!directory.equals(formerDirectory)
+                && host.missing(converted).isEmpty()
+                && host.missing(variables).isEmpty()) {
+            return new ComposeHome(project, directory, converted.isEmpty() ? standard : converted, variables, shared);
+        }
         if (!directory.equals(formerDirectory) || !host.missing(files).isEmpty()) {
             return new ComposeHome(project, directory, standard, List.of(), shared);
         }
@@ -75,8 +88,11 @@ public record ComposeHome(String project, String directory, List<String> files, 
     }
 
     private static List<String> paths(JsonView container, String label, String directory) {
-        return Stream.of(DockerSnapshot.label(container, DockerSnapshot.PROJECT_LABEL + "." + label)
-                        .split(",", -1))
+        return paths(DockerSnapshot.label(container, DockerSnapshot.PROJECT_LABEL + "." + label), directory);
+    }
+
+    private static List<String> paths(String list, String directory) {
+        return Stream.of(list.split(",", -1))
                 .filter(path -> !path.isEmpty())
                 .map(path -> MountLabels.normalized(path.startsWith("/") ? path : directory + "/" + path))
                 .toList();

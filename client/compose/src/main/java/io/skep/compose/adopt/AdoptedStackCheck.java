@@ -11,6 +11,7 @@ import io.skep.apitypes.stack.StackRoutes;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
@@ -82,6 +83,10 @@ final class AdoptedStackCheck {
             // Fixed addresses are checked with the networks, whose stand-ins here have no subnets.
             Map<String, String> labels = spec.texts("Labels");
             labels.remove(SkepLabel.ADDRESSES.key());
+            if (!nodeId(docker).isEmpty()) {
+                // The leader refuses the real name until the project's containers have stopped.
+                labels.put(StackLabels.NAMESPACE, stack.name() + "-planned");
+            }
             services.add(new StackCheckRequest.Service(
                     "",
                     new JsonView(SpecEdits.with(
@@ -101,6 +106,9 @@ final class AdoptedStackCheck {
             return false;
         }
         for (VolumeDetails volume : clusterVolumes) {
+            if (isOwnData(volume)) {
+                continue;
+            }
             if (stack.volumes().contains(volume.name())
                     || (!volume.hostPath().isEmpty() && stack.name().equals(volume.stack()))) {
                 report.blocker(
@@ -109,6 +117,26 @@ final class AdoptedStackCheck {
             }
         }
         return true;
+    }
+
+    /** Returns the node of an engine whose projects are converted in place; empty for a Compose host's Docker. */
+    static String nodeId(DockerSnapshot docker) {
+        return docker.info().text("Swarm", "NodeID");
+    }
+
+    /** Returns whether the cluster's data of that name is what the project's containers mount. */
+    private boolean isOwnData(VolumeDetails volume) {
+        String node = nodeId(docker);
+        if (node.isEmpty()
+                || (volume.hostPath().isEmpty() && !docker.volume(volume.name()).has())) {
+            return false;
+        }
+        return volume.ownerId().isEmpty()
+                ? volume.kind() != VolumeDetails.Kind.SHARED
+                        && volume.copies().stream()
+                                .allMatch(copy -> copy.nodeId().equals(node)
+                                        && copy.status() == VolumeDetails.CopyStatus.UNPINNED)
+                : volume.ownerId().equals(node);
     }
 
     /** Runs the checks that concern all stacks together, and returns the request for their dry run. */

@@ -39,7 +39,7 @@ public record ProjectAdoptionPlan(List<AdoptedStack> stacks, List<Finding> findi
         List<AdoptedStack> stacks = new ArrayList<>();
         AdoptedStackCheck check = new AdoptedStackCheck(docker, manager, findings::add);
         PortClaims ports = new PortClaims(docker);
-        JsonView settings = settings(shell);
+        JsonView settings = settings(docker, shell);
         for (Map.Entry<String, List<JsonView>> project : docker.projects().entrySet()) {
             ProjectReport report = new ProjectReport(project.getKey(), findings::add);
             Map<String, ObservedService> services = ObservedService.of(docker, settings, project.getValue());
@@ -67,8 +67,9 @@ public record ProjectAdoptionPlan(List<AdoptedStack> stacks, List<Finding> findi
         return new ProjectAdoptionPlan(stacks, List.copyOf(findings), request);
     }
 
-    private static JsonView settings(ProjectShell shell) throws IOException {
-        String text = shell.run("[ ! -f \"$FILE\" ] || cat \"$FILE\"\n", Map.of("FILE", "/etc/docker/daemon.json"));
+    private static JsonView settings(DockerSnapshot docker, ProjectShell shell) throws IOException {
+        String file = AdoptedStackCheck.nodeId(docker).isEmpty() ? "/etc/docker/daemon.json" : "/etc/skep/daemon.json";
+        String text = shell.run("[ ! -f \"$FILE\" ] || cat \"$FILE\"\n", Map.of("FILE", file));
         try {
             return JsonView.read(text.getBytes(StandardCharsets.ISO_8859_1));
         } catch (IOException e) {

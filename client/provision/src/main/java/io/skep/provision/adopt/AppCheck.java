@@ -4,6 +4,7 @@ import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.DockerSnapshot;
 import io.skep.provision.apply.HostTasks;
+import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -27,7 +28,7 @@ final class AppCheck {
     private static final Duration DEFAULT_HEALTH_INTERVAL = Duration.ofSeconds(30);
     private static final Duration SCRIPT_TIMEOUT = Duration.ofMinutes(10);
 
-    private final ComposeHost host;
+    private final RootShell host;
     private final ApiClient engine;
     private final BiFunction<JsonView, List<JsonView>, JsonView> successors;
     private final List<JsonView> containers;
@@ -41,27 +42,45 @@ final class AppCheck {
             ComposeJournal before,
             ApiClient engine,
             BiFunction<JsonView, List<JsonView>, JsonView> successors) {
+        this(host.shell(), before.docker(), before.ports(), engine, successors);
+    }
+
+    /** Creates a check of these containers, and of the ports that responded with them. */
+    AppCheck(
+            RootShell host,
+            DockerSnapshot before,
+            List<AppProbe> ports,
+            ApiClient engine,
+            BiFunction<JsonView, List<JsonView>, JsonView> successors) {
         this.host = host;
         this.engine = engine;
         this.successors = successors;
-        this.containers = steadyContainers(before.docker());
-        this.pending = new ArrayList<>(before.ports());
+        this.containers = steadyContainers(before);
+        this.pending = new ArrayList<>(ports);
     }
 
     /** Returns the requests for the apps that Docker runs. */
     static List<AppProbe> probes(ComposeHost host, DockerSnapshot docker, String address) throws IOException {
+        return probes(host.shell(), docker, address);
+    }
+
+    private static List<AppProbe> probes(RootShell host, DockerSnapshot docker, String address) throws IOException {
         return AppPorts.of(docker, address, shell(host).run(AdoptionScripts.load("listeners"), Map.of()));
     }
 
     /** Returns the ports that respond now. */
     static List<AppProbe> respondingPorts(ComposeHost host, DockerSnapshot docker, String address) throws IOException {
+        return respondingPorts(host.shell(), docker, address);
+    }
+
+    static List<AppProbe> respondingPorts(RootShell host, DockerSnapshot docker, String address) throws IOException {
         return AppProbe.send(probes(host, docker, address), shell(host)).stream()
                 .filter(AppProbe::responds)
                 .toList();
     }
 
-    private static AppProbe.HostShell shell(ComposeHost host) {
-        return (script, variables) -> host.shell().run(script, variables, SCRIPT_TIMEOUT);
+    private static AppProbe.HostShell shell(RootShell host) {
+        return (script, variables) -> host.run(script, variables, SCRIPT_TIMEOUT);
     }
 
     /** Returns the containers that are expected to run after a restart. */

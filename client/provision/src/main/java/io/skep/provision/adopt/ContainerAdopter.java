@@ -81,7 +81,7 @@ public final class ContainerAdopter implements WorkloadAdopter {
     }
 
     /** Decides again, one host at a time, because another host of the same adoption may have added networks. */
-    private synchronized void createNetworks(
+    synchronized void createNetworks(
             DockerSnapshot docker, ApiClient engine, ApiClient manager, String nodeId, boolean ipv6Nat)
             throws IOException {
         createGatewayBridge(engine);

@@ -7,6 +7,7 @@
  *   <li>{@link ComposeHostsAdoption}, {@link WorkloadAdopter}, {@link NetworkMapping}, {@link AppCheck},
  *       {@link AdoptionRollback}: the same for Compose hosts; one joins as a worker and enters {@code cluster.yaml}
  *       once its apps respond, so an undo changes neither the quorum nor the file.
+ *   <li>{@link ProjectConversion}: the same conversion for one project that Compose runs on a Skep node.
  * </ul>
  */
 @NullMarked

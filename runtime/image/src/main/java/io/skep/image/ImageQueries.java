@@ -234,6 +234,13 @@ public final class ImageQueries {
         return (Reference.isDigest(name) ? store.search(name) : store.named(name)).isPresent();
     }
 
+    /** Returns whether a name, digest or ID prefix leads to the image with this ID. */
+    public boolean resolvesTo(String reference, String id) {
+        return store.named(reference).or(() -> store.search(reference)).stream()
+                .flatMap(image -> image.variants().stream())
+                .anyMatch(variant -> variant.id().equals(id));
+    }
+
     /** Returns the details of an image ({@code docker image inspect}). */
     public ImageInspect inspect(String name, String platform, boolean manifests) {
         ResolvedImage image = store.find(name);

@@ -9,9 +9,12 @@ import io.skep.api.http.Router;
 import io.skep.api.json.ContainerJson;
 import io.skep.api.json.ManifestDescriptorJson;
 import io.skep.engine.Engine;
+import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Lists the containers of this node for {@code docker ps}. */
 public final class ContainerList {
@@ -39,6 +42,7 @@ public final class ContainerList {
             return Reply.json(JsonOut.array(
                     placeholders, (out, record) -> ContainerJson.summary(out, record, null, now, call.version())));
         }
+        Map<String, Boolean> current = new HashMap<>();
         ManifestDescriptorJson manifests = new ManifestDescriptorJson(engine, call.version());
         return Reply.json(JsonOut.array(
                 filters.apply(engine).stream()
@@ -46,7 +50,8 @@ public final class ContainerList {
                         .limit(limit > 0 ? limit : Long.MAX_VALUE)
                         .toList(),
                 (out, container) -> {
-                    ContainerRecord record = container.record();
+                    ContainerRecord record = withCurrentImageName(engine, container.record(), current);
+
                     ContainerJson.summary(out, record, sizes ? container.size() : null, now, call.version());
                     manifests.write(out, record);
                 }));
@@ -78,5 +83,21 @@ public final class ContainerList {
         } catch (NumberFormatException e) {
             throw new ApiException(400, "invalid value for " + name + ": \"" + text + "\": expected an integer");
         }
+    }
+
+    /** Like Docker, shows the image's ID once its tag has moved. Scripts find outdated containers by that. */
+    private static ContainerRecord withCurrentImageName(
+            Engine engine, ContainerRecord record, Map<String, Boolean> current) {
+        String name = record.getConfig().getImage();
+        if (VolumeUsers.isTask(record)
+                || record.getImageId().isEmpty()
+                || current.computeIfAbsent(
+                        name + " " + record.getImageId(),
+                        _ -> engine.images().queries().resolvesTo(name, record.getImageId()))) {
+            return record;
+        }
+        return record.toBuilder()
+                .setConfig(record.getConfig().toBuilder().setImage(record.getImageId()))
+                .build();
     }
 }

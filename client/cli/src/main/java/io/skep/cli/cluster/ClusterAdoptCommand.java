@@ -149,7 +149,11 @@ final class ClusterAdoptCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         format.requireDryRunForJson(dryRun);
-        if (project != null) {
+        if (project != null && keepCompose) {
+            throw new IOException(
+                    "--project turns a project into a stack, and --keep-compose prevents that; omit one of them");
+        } else if (project != null) {
+
             return new ProjectConverter(terminal, options, format, timeout)
                     .run(project, destinations, undo, dryRun, confirmed);
         }

@@ -1,5 +1,7 @@
 package io.skep.provision.adopt;
 
+import io.skep.apitypes.app.AppRoutes;
+import io.skep.apitypes.app.ProjectSummary;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
@@ -17,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The plan for turning one project of a Skep node into a stack.
@@ -45,6 +48,7 @@ record ProjectConversionPlan(ConvertedProject project, List<Finding> findings, M
         findings.addAll(new ConvertedVolumes(host, project.docker(), new JsonView(plan.saved())).plan());
         findings.addAll(ownFiles(project, host.api()));
         findings.addAll(checkCluster(name, site));
+        findings.addAll(storedNames(project, site));
 
         List<NetworkMapping.Step> steps =
                 new NetworkMapping(project.docker(), site.manager().list("/networks")).steps();
@@ -91,6 +95,28 @@ record ProjectConversionPlan(ConvertedProject project, List<Finding> findings, M
                                 + " outside its volumes, which is deleted with it, as in any update;"
                                 + " the docker CLI's diff lists the files"));
             }
+        }
+        return findings;
+    }
+
+    /** A stack has only the labels of its file. */
+    private static List<Finding> storedNames(ConvertedProject project, ProjectConversion.Site site) throws IOException {
+        List<Finding> findings = new ArrayList<>();
+        List<ProjectSummary.Member> members = site.manager().findOrEmpty(AppRoutes.PROJECTS.at()).stream()
+                .flatMap(summary -> summary.containers().stream())
+                .toList();
+        for (JsonView container : project.containers()) {
+            Map<String, String> own = container.texts("Config", "Labels");
+            own.keySet().removeIf(key -> !key.startsWith("io.skep.proxy."));
+            members.stream()
+                    .filter(member -> member.id().equals(container.text("Id"))
+                            && !member.proxyLabels().equals(own))
+                    .forEach(member -> findings.add(AdoptionFindings.warning(
+                            FindingCode.ADOPTION_CONTAINER_DIFFERS,
+                            "service " + member.service()
+                                    + " loses the HTTPS names and logins that an administrator has stored;"
+                                    + " to keep them, first give it the labels "
+                                    + new TreeMap<>(member.proxyLabels()))));
         }
         return findings;
     }

@@ -1,6 +1,7 @@
 package io.skep.control.network.proxy;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -217,11 +218,20 @@ public final class ProxyResolver {
         for (ProxyRule rule : ProxyRules.of(spec)) {
             for (String host : rule.getHostsList()) {
                 ProxyRoute holder = table.holder(host, rule.getPath());
-                if (holder != null && !holder.getServiceId().equals(serviceId)) {
+                if (holder != null && !holder.getServiceId().equals(serviceId) && !succeeds(spec, holder)) {
                     throw table.inUse(holder);
                 }
             }
         }
+    }
+
+    /** A stack takes over the names of the stopped project that it was made of. */
+    private static boolean succeeds(ServiceSpec spec, ProxyRoute holder) {
+        return holder.hasProject()
+                && holder.getProject().getContainerId().isEmpty()
+                && holder.getProject()
+                        .getProject()
+                        .equals(spec.getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""));
     }
 
     /**

@@ -1,11 +1,13 @@
 package io.skep.control.network.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
 import io.skep.control.access.AuthorizedView;
@@ -18,6 +20,7 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.ExternalRoute;
 import io.skep.wire.Network;
 import io.skep.wire.Node;
 import io.skep.wire.ProjectContainer;
@@ -65,12 +68,35 @@ final class ProjectResolverTest {
 
     @Test
     void aProjectTakesNoNameOfAService() {
-        ServiceSpec.Builder spec = ControlFixtures.spec("shop_web", 1);
-        spec.getAnnotationsBuilder().putAllLabels(web("shop.home").getLabelsMap());
+        deploy("shop");
+        report("oak", "approved", web("photos.home"));
+        assertThat(owners()).containsExactly("shop_web");
+    }
+
+    @Test
+    void onlyItsOwnStackTakesTheNameOfAProjectAndOnlyOnceThatHasStopped() {
+        report("oak", "approved", web("photos.home"));
+        assertThatThrownBy(() -> deploy("photos")).hasMessageContaining("already in use by a project");
+        assertThatThrownBy(() -> leader.run(Command.newBuilder()
+                        .setUpdateProxy(UpdateProxy.newBuilder()
+                                .setOnlyRoutes(true)
+                                .addPutRoutes(ExternalRoute.newBuilder()
+                                        .setName("photos.home")
+                                        .setUrl("http://192.0.2.1")))))
+                .hasMessageContaining("already in use by a project");
+        report("oak", "approved", web("photos.home").setState(ProjectContainer.State.STOPPED));
+        assertThatThrownBy(() -> deploy("shop")).hasMessageContaining("already in use by a project");
+        deploy("photos");
+        assertThat(owners()).containsExactly("photos_web");
+    }
+
+    private void deploy(String stack) {
+        ServiceSpec.Builder spec = ControlFixtures.spec(stack + "_web", 1);
+        spec.getAnnotationsBuilder()
+                .putAllLabels(web("photos.home").getLabelsMap())
+                .putLabels(StackLabels.NAMESPACE, stack);
         leader.run(Command.newBuilder()
                 .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
-        report("oak", "approved", web("shop.home"));
-        assertThat(owners()).containsExactly("shop_web");
     }
 
     @Test

@@ -67,6 +67,11 @@ final class ComposeBuildCommand extends ComposeVerb {
     }
 
     @Override
+    boolean concernsStack() {
+        return false;
+    }
+
+    @Override
     int run(ComposeSession session) throws IOException, InterruptedException {
         ComposeProject project = session.project(services);
         return session.report(!quiet, diagnostics -> {

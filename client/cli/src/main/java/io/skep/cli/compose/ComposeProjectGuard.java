@@ -19,31 +19,42 @@ import java.util.Map;
 final class ComposeProjectGuard {
     private ComposeProjectGuard() {}
 
-    /** Fails if Docker Compose has containers of the session's project on the connected node, and there is no stack. */
+    /**
+     * Fails if Docker Compose runs the session's project on the connected node, and there is no stack. Stopped
+     * containers get a warning: a deployment beside them is how earlier releases moved a project.
+     */
     static void check(ComposeSession session) throws IOException {
         String name;
+        List<String> states;
         try {
             Diagnostics diagnostics = new Diagnostics();
             ComposeInput input = session.input(diagnostics);
             name = ComposeLoader.name(input, diagnostics);
-            if (!hasContainers(session.api(), name, input.files().absolute(".")) || hasStack(session.api(), name)) {
+            states = containerStates(session.api(), name, input.files().absolute("."));
+            if (states.isEmpty() || hasStack(session.api(), name)) {
                 return;
             }
         } catch (IOException _) {
             // The verb meets the same failure and words it, unless it needs neither the files nor this permission.
             return;
         }
-        throw new IOException("project " + name + " belongs to Docker Compose, which has its containers on this node,"
+        String text = "project " + name + " belongs to Docker Compose, which has its containers on this node,"
                 + " and skep compose is for stacks; keep using docker compose or skep app, or turn it into a stack with:"
-                + " skep cluster adopt --project " + ShellWords.quote(name));
+                + " skep cluster adopt --project " + ShellWords.quote(name);
+        if (states.stream().anyMatch(state -> state.matches("running|paused|restarting"))) {
+            throw new IOException(text);
+        }
+        session.terminal().err().println("Warning: " + text);
     }
 
-    private static boolean hasContainers(StackApi api, String name, String directory) throws IOException {
+    private static List<String> containerStates(StackApi api, String name, String directory) throws IOException {
         List<String> labels = List.of(DockerSnapshot.PROJECT_LABEL + "=" + name, "com.docker.compose.oneoff=False");
         return api.list("/containers/json" + ApiRequest.filters(Map.of("label", labels)) + "&all=1").stream()
-                .filter(container -> !container.has("Labels", "com.docker.swarm.task.id"))
-                .anyMatch(container -> isSameDirectory(
-                        container.text("Labels", DockerSnapshot.PROJECT_LABEL + ".working_dir"), directory));
+                .filter(container -> !container.has("Labels", "com.docker.swarm.task.id")
+                        && isSameDirectory(
+                                container.text("Labels", DockerSnapshot.PROJECT_LABEL + ".working_dir"), directory))
+                .map(container -> container.text("State"))
+                .toList();
     }
 
     /** Compose records the path as the shell had it, with any symbolic links. */

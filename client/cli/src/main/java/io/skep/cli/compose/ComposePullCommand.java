@@ -61,6 +61,11 @@ final class ComposePullCommand extends ComposeVerb {
     }
 
     @Override
+    boolean concernsStack() {
+        return false;
+    }
+
+    @Override
     int run(ComposeSession session) throws IOException, InterruptedException {
         Map<String, ComposeNode> all = session.project(services).services();
         Map<String, ComposeNode> selected = new LinkedHashMap<>();

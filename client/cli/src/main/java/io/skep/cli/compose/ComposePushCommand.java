@@ -39,6 +39,11 @@ final class ComposePushCommand extends ComposeVerb {
     }
 
     @Override
+    boolean concernsStack() {
+        return false;
+    }
+
+    @Override
     int run(ComposeSession session) throws IOException, InterruptedException {
         // A push needs none of the secrets whose absence a build reports.
         Diagnostics ignored = new Diagnostics();

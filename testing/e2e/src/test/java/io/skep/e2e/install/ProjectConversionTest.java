@@ -107,6 +107,12 @@ final class ProjectConversionTest {
         assertThat(host.shell("cd /srv/shop; skep compose version; skep compose config")
                         .expect())
                 .contains("8080");
+        assertThat(host.shell("""
+                mkdir /srv/idle; cd /srv/idle; echo 'services: {web: {image: "bb:1"}}' >compose.yaml
+                docker compose create; skep compose ps 2>&1; docker compose down
+                """).expect())
+                .as("stopped containers")
+                .contains("Warning: project idle belongs to Docker Compose");
         host.shell("mkdir shop; cp /srv/shop/compose.yaml shop; cd shop; skep compose ps")
                 .expect();
         assertThat(services()).isEmpty();

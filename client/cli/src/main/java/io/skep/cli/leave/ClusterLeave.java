@@ -254,20 +254,28 @@ public final class ClusterLeave {
 
     private void start(ComposeProgram compose, ApiClient engine, LeaveJournal journal, Map<String, String> failures)
             throws IOException {
-        Map<ReturnedProject, String> interrupted = HostTasks.parallel(
-                journal.projects().stream()
-                        .filter(project -> !failures.containsKey(project.stack()))
-                        .toList(),
-                project -> {
-                    progress.status(project.stack(), "starting");
-                    String error = new ProjectLauncher(compose, engine, project).start(journal.running());
-                    if (!error.isEmpty()) {
-                        failures.put(project.stack(), error);
-                    }
-                });
-        if (!interrupted.isEmpty()) {
-            throw new IOException(interrupted.values().iterator().next());
-        }
+        List<ReturnedProject> left = journal.projects().stream()
+                .filter(project -> !failures.containsKey(project.stack()))
+                .toList();
+        // A project may use the network namespace of another, so it is tried again while others succeed.
+        int tried;
+        do {
+            tried = left.size();
+            Map<ReturnedProject, String> interrupted = HostTasks.parallel(left, project -> {
+                progress.status(project.stack(), "starting");
+                failures.remove(project.stack());
+                String error = new ProjectLauncher(compose, engine, project).start(journal.running());
+                if (!error.isEmpty()) {
+                    failures.put(project.stack(), error);
+                }
+            });
+            if (!interrupted.isEmpty()) {
+                throw new IOException(interrupted.values().iterator().next());
+            }
+            left = left.stream()
+                    .filter(project -> failures.containsKey(project.stack()))
+                    .toList();
+        } while (!left.isEmpty() && left.size() < tried);
     }
 
     private void cleanUp(LeaveJournal journal, boolean started) throws IOException, InterruptedException {

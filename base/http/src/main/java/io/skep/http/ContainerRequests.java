@@ -18,8 +18,8 @@ public final class ContainerRequests {
     private static final int SHORT_ID = 12;
     private static final String COMPOSE_IMAGE = "com.docker.compose.image";
 
-    /** From version 5.4 on, Compose records an image's manifest if the engine lists one. */
-    private static final Pattern BY_MANIFEST = Pattern.compile("v?(5\\.([4-9]|\\d\\d)|[6-9]\\.|\\d\\d+\\.).*");
+    /** Later versions of Compose record an image's manifest, if the engine lists one. Some builds have no version. */
+    private static final Pattern BY_IMAGE_ID = Pattern.compile("v?([0-4]|5\\.[0-3])\\..*");
 
     private final DockerSnapshot source;
     private final JsonView container;
@@ -79,7 +79,7 @@ public final class ContainerRequests {
     public void relabel(Map<String, @Nullable Object> request, ApiClient engine, String image) throws IOException {
         Map<String, String> labels = container.texts("Config", "Labels");
         if (labels.containsKey(COMPOSE_IMAGE)) {
-            boolean byManifest = BY_MANIFEST
+            boolean byManifest = !BY_IMAGE_ID
                     .matcher(labels.getOrDefault("com.docker.compose.version", ""))
                     .matches();
             JsonView found = engine.get("/images/" + image + "/json?manifests=1");

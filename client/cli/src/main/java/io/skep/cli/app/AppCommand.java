@@ -21,7 +21,7 @@ public final class AppCommand implements Runnable {
 
     private AppCommand() {}
 
-    /** @param skep runs another command, and returns its exit code. Stacks have commands of their own */
+    /** Returns the command. For stacks it runs other commands through {@code skep}, which returns their exit code. */
     public static CommandLine commandLine(CommandContext raw, ToIntFunction<List<String>> skep) {
         CommandContext terminal = raw.escaping();
         return new CommandLine(new AppCommand())

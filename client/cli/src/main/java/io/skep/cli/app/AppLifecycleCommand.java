@@ -51,10 +51,10 @@ abstract class AppLifecycleCommand implements Callable<Integer> {
 
     @Override
     public final Integer call() throws IOException {
-        switch (NamedApp.find(daemon.api(), name)) {
+        return switch (NamedApp.find(daemon.api(), name)) {
             case NamedApp.OfServices(AppSummary app) -> {
                 List<String> selection = app.stack() ? List.of("--project-name=" + name, "--") : List.of("--", name);
-                return skep.applyAsInt(Stream.of(List.of(verb), daemon.options(), selection, services)
+                yield skep.applyAsInt(Stream.of(List.of(verb), daemon.options(), selection, services)
                         .flatMap(List::stream)
                         .toList());
             }
@@ -63,9 +63,9 @@ abstract class AppLifecycleCommand implements Callable<Integer> {
                 terminal.out()
                         .println((services.isEmpty() ? project.reference() : String.join(", ", services)) + ": "
                                 + result);
-                return CommandLine.ExitCode.OK;
+                yield CommandLine.ExitCode.OK;
             }
-        }
+        };
     }
 
     @Command(

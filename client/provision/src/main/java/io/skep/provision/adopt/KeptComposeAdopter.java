@@ -76,7 +76,7 @@ public final class KeptComposeAdopter implements WorkloadAdopter {
         services.stream()
                 .map(service -> service.text("Spec", "Labels", StackLabels.NAMESPACE))
                 .distinct()
-                .filter(docker.projects()::containsKey)
+                .filter(name -> docker.projects().containsKey(name))
                 .forEach(
                         name -> findings.add(
                                 AdoptionFindings.ofProject(

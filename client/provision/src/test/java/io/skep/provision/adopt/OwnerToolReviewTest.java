@@ -13,7 +13,7 @@ final class OwnerToolReviewTest {
     private static final String HOST = """
             {"Containers": [
               {"Id": "a", "Name": "/agent", "State": {"Status": "running", "Running": true},
-               "Config": {"Image": "portainer/agent:2.21", "Env": ["%s"]}, "Mounts": [{"Source": "/var/run/docker.sock"}]},
+               "Config": {"Image": "portainer/agent:2.21", "Env": ["VARIABLE"]}, "Mounts": [{"Source": "/var/run/docker.sock"}]},
               {"Id": "b", "Name": "/updater", "State": {"Status": "running", "Running": true},
                "Config": {"Image": "containrrr/watchtower"}, "Mounts": [{"Source": "/var/run/docker.sock"}]},
               {"Id": "c", "Name": "/immich", "State": {"Status": "running", "Running": true},
@@ -41,7 +41,7 @@ final class OwnerToolReviewTest {
 
     private static List<String> plan(String agentVariable, boolean keepsCompose) throws IOException {
         DockerSnapshot docker =
-                DockerSnapshot.parse(HOST.formatted(agentVariable).getBytes(StandardCharsets.UTF_8));
+                DockerSnapshot.parse(HOST.replace("VARIABLE", agentVariable).getBytes(StandardCharsets.UTF_8));
         return OwnerToolReview.findings(docker, "/etc/cron.d/backup\n", keepsCompose).stream()
                 .map(AdoptionFindings::line)
                 .toList();

@@ -180,9 +180,10 @@ public final class ProjectActions {
     private ContainerState await(Member member, Predicate<ContainerState> done) throws InterruptedException {
         Semaphore changes = new Semaphore(0);
         try (var _ = events.listen(_ -> changes.release())) {
-            ContainerState state;
-            while (!done.test(state = member.container().record().getState())) {
+            ContainerState state = member.container().record().getState();
+            while (!done.test(state)) {
                 changes.acquire();
+                state = member.container().record().getState();
             }
             return state;
         }

@@ -58,7 +58,7 @@ class ProjectPageTest {
             browser.awaitText("<b>ticking");
             browser.press("Shell");
             browser.press("clock");
-            browser.awaitText("/ #");
+            browser.awaitText("built-in shell");
             browser.run("history.back()");
             browser.press("Usage");
             audit.check("project-usage");

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 final class ComposeServerFaultsTest {
     private static final String UNDO = ADOPT + " --undo";
-    private static final String DOCKER_HAS_LIBRARY = "test -e /var/lib/docker/volumes/library/_data/video";
+    private static final String DOCKER_HAS_LIBRARY = "test ! -e /var/lib/skep/engine/volumes/library/_data/video";
 
     @Test
     void keepsEveryRowThroughAGrowingCluster() throws IOException {

@@ -38,6 +38,12 @@ final class ComposeServerTest {
             assertThat(server.host.shell(PROJECT_FILES).expect()).isEqualTo(files);
             assertThat(server.host.shell("cat /etc/skep/daemon.json").expect()).contains("127.0.0.1:5001", "7m");
 
+            assertThat(server.host
+                            .shell("tar -c -C /var/lib/docker/volumes library/_data/pictures | tar -t")
+                            .lines())
+                    .as("a backup of Docker's directory")
+                    .contains("library/_data/pictures/100");
+
             String adopted = server.containers();
             server.type("sudo systemctl start docker || true; docker ps; cd apps/notes; skep compose up -d");
             server.assertOnSkep();

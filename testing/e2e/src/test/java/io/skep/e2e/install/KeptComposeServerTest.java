@@ -76,7 +76,8 @@ final class KeptComposeServerTest {
                     server/firewall connect
                     for subnet in 10.0.0.0/8 172.16.0.0/12; do ufw allow from $subnet; done
                     """).expect();
-            String checks = "server/firewall probe; server/owner ansible " + ANSIBLE + "; server/owner run";
+            String checks = "server/firewall probe; server/owner ansible " + ANSIBLE + " "
+                    + System.getProperty("skep.newer.docker") + "; " + RUN;
             String expected = host.shell(checks).expect();
             assertThat(expected)
                     .contains("198.51.100.8 reaches 8080", "changed:")

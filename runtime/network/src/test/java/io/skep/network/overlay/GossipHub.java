@@ -10,12 +10,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** An in-process gossip fake that delivers updates synchronously. */
+/** An in-process gossip fake that delivers the updates of the test's own thread synchronously. */
 final class GossipHub {
     private final List<Node> nodes = new ArrayList<>();
+    private final Thread test = Thread.currentThread();
+    private final Executor relay =
+            Executors.newSingleThreadExecutor(Thread.ofVirtual().factory());
     private int number;
 
     /** Runs the delivery of each new or changed entry; a test replaces it to delay them. */
@@ -55,6 +59,15 @@ final class GossipHub {
                 dead.joined.clear();
                 dead.entries.clear();
             }
+        }
+    }
+
+    /** A node's timer holds its lock. If it waited for another node's, it could deadlock with the test. */
+    private void deliver(Runnable update) {
+        if (Thread.currentThread().equals(test)) {
+            update.run();
+        } else {
+            relay.execute(update);
         }
     }
 
@@ -123,14 +136,14 @@ final class GossipHub {
         public void put(String networkId, String table, String key, ByteString value) {
             Entry entry = new Entry(networkId, table, key, value, name);
             entries.put(table + key, entry);
-            othersIn(networkId).forEach(each -> delivery.execute(() -> each.listener.put(entry)));
+            othersIn(networkId).forEach(each -> deliver(() -> delivery.execute(() -> each.listener.put(entry))));
         }
 
         @Override
         public void remove(String networkId, String table, String key) {
             Entry entry = entries.remove(table + key);
             if (entry != null) {
-                othersIn(networkId).forEach(each -> each.listener.removed(entry));
+                othersIn(networkId).forEach(each -> deliver(() -> each.listener.removed(entry)));
             }
         }
 
@@ -138,7 +151,8 @@ final class GossipHub {
         public void acknowledge(Entry entry, Change change) {
             nodes.stream()
                     .filter(each -> each.name.equals(entry.owner()))
-                    .forEach(each -> each.listener.acknowledged(entry.networkId(), entry.key(), change, name));
+                    .forEach(each ->
+                            deliver(() -> each.listener.acknowledged(entry.networkId(), entry.key(), change, name)));
         }
 
         @Override

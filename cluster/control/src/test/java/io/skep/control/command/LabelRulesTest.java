@@ -124,7 +124,8 @@ class LabelRulesTest {
         }
     }
 
-    private final ReplicatedTestState world = ControlFixtures.world();
+    private final ReplicatedTestState world =
+            ControlFixtures.world(ControlFixtures.node("oak").build());
     private final CallerPermissions operator = CallerPermissions.of(
             Access.newBuilder()
                     .setEnabled(true)

@@ -79,6 +79,6 @@ class WhyEndpointsTest {
         assertThat(api.send("GET", "/skep/why/board1?type=service", "", PATIENCE)
                         .status())
                 .isEqualTo(404);
-        assertThat(get("/skep/why/board1?type=thing")).contains("expected service, task, node or route");
+        assertThat(get("/skep/why/board1?type=thing")).contains("expected service, task, node, route or project");
     }
 }

@@ -24,6 +24,7 @@ record DockerPaths(Path docker, Path own, boolean writable) {
     /** Docker's data root without the mounts. */
     private static final Path UNCOVERED = Path.of("/run/skep-docker");
 
+    private static final Path STAGED = Path.of("/run/skep-docker-staged");
     private static final String RECORD = "docker-paths.json";
     private static final List<String> DIRECTORIES = List.of("volumes", "containers");
     private static final Path SERVICE = Path.of("/etc/systemd/system/skep-docker-paths.service");
@@ -136,14 +137,18 @@ record DockerPaths(Path docker, Path own, boolean writable) {
                 continue;
             }
             unmount(directory);
-            HostCommand.run(
-                    "mount",
-                    hasDocker ? "--rbind" : "--bind",
-                    hasDocker ? "--make-rslave" : "--make-private",
-                    source.toString(),
-                    target.toString());
-            if (!hasDocker || !writable) {
-                HostCommand.run("mount", "--options", "remount,bind,ro", target.toString());
+            // Docker's package may be wiping the target right now, so the mount is read-only before it appears there.
+            String staged = Files.createDirectories(STAGED).toString();
+            String bind = hasDocker ? "--rbind" : "--bind";
+            String propagation = hasDocker ? "--make-rslave" : "--make-private";
+            HostCommand.run("mount", bind, propagation, source.toString(), staged);
+            try {
+                if (!hasDocker || !writable) {
+                    HostCommand.run("mount", "--options", "remount,bind,ro", staged);
+                }
+                HostCommand.run("mount", bind, propagation, staged, target.toString());
+            } finally {
+                HostCommand.run("umount", "--lazy", staged);
             }
         }
     }

@@ -151,7 +151,7 @@ final class DockerReturn {
         if (!records.has(SAVED)) {
             HostCommand.run("systemctl", "start", "skepd.service");
             OwnerUnits.hold(records.read(PLAN).strings("Units"));
-                        new HostContainers(LocalApi.skepSocket(), snapshot()).stop();
+            new HostContainers(LocalApi.skepSocket(), snapshot()).stop();
             // Only now: a unit that stops takes its container's anonymous volumes with it, unless they are held.
             DockerStandIn.remove(records);
 

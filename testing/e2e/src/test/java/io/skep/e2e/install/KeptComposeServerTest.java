@@ -86,11 +86,19 @@ final class KeptComposeServerTest {
             server.type(ADOPT);
             assertThat(differences(server, checks, expected)).isEmpty();
 
-            // What purging Docker's package does.
-            host.shell("rm /usr/sbin/dockerd; [ ! -L /usr/bin/dockerd ] || rm /usr/bin/dockerd")
-                    .expect();
-            Await.untilSucceeds(() -> host.shell("[ ! -w /var/lib/docker/volumes ]"));
+            // The package wipes Docker's data root, and has the CLI too. Docker's manual then has people wipe it again.
+            String containers = server.containers().replaceAll("/clock .*\n", "");
+            host.shell("""
+                    cp /usr/bin/docker cli
+                    dpkg --purge --force-depends docker.io
+                    install cli /usr/bin/docker
+                    """).expect();
+            Await.untilSucceeds(() -> host.shell("! systemctl list-jobs | grep skep-docker-paths"));
             host.shell("rm -rf /var/lib/docker");
+            assertThat(server.containers()).isEqualTo(containers);
+            // A unit that requires docker.service has stopped with it.
+            host.shell("systemctl start clock.service").expect();
+            Await.untilContains(server::containers, "/clock ");
             server.assertOnSkepWithCompose();
             assertThat(host.shell("docker exec torrent-web-1 cat /data/rows").expect())
                     .isEqualTo("debian.iso");

@@ -15,14 +15,13 @@ final class HelpLayout {
             new Section(
                     "Daily use",
                     List.of(
-                            "app",
                             "compose",
+                            "app",
                             "status",
                             "why",
                             "ps",
                             "logs",
                             "exec",
-                            "restart",
                             "stack",
                             "volume",
                             "backup",
@@ -30,7 +29,9 @@ final class HelpLayout {
                             "dashboard")),
             new Section(
                     "Set up applications", List.of("proxy", "update", "job", "secret", "config", "image", "registry")),
-            new Section("Work with single services", List.of("service", "stop", "start", "run", "cp", "forward")),
+            new Section(
+                    "Work with single services",
+                    List.of("service", "stop", "start", "restart", "run", "cp", "forward")),
             new Section("Monitor and troubleshoot", List.of("notify", "top", "net", "doctor")),
             new Section(
                     "Manage nodes and users",

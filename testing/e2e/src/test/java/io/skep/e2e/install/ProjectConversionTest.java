@@ -109,7 +109,7 @@ final class ProjectConversionTest {
                 .contains("8080");
         assertThat(host.shell("""
                 mkdir /srv/idle; cd /srv/idle; echo 'services: {web: {image: "bb:1"}}' >compose.yaml
-                docker compose create; skep compose ps 2>&1; docker compose down
+                docker-compose create; skep compose ps 2>&1; docker-compose down
                 """).expect())
                 .as("stopped containers")
                 .contains("Warning: project idle belongs to Docker Compose");

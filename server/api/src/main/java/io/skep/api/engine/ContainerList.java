@@ -9,12 +9,14 @@ import io.skep.api.http.Router;
 import io.skep.api.json.ContainerJson;
 import io.skep.api.json.ManifestDescriptorJson;
 import io.skep.engine.Engine;
+import io.skep.engine.container.Container;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Lists the containers of this node for {@code docker ps}. */
 public final class ContainerList {
@@ -37,25 +39,31 @@ public final class ContainerList {
         boolean all = includesStopped(call, filters);
         boolean sizes = call.flag("size");
         Instant now = Instant.now();
-        List<ContainerRecord> placeholders = StackPlaceholders.matching(engine, filters);
-        if (!placeholders.isEmpty()) {
-            return Reply.json(JsonOut.array(
-                    placeholders, (out, record) -> ContainerJson.summary(out, record, null, now, call.version())));
-        }
         Map<String, Boolean> current = new HashMap<>();
         ManifestDescriptorJson manifests = new ManifestDescriptorJson(engine, call.version());
+        Stream<Listed> containers = filters.apply(engine).stream()
+                .map(container -> new Listed(container.record(), container))
+                .filter(listed -> all || isUp(listed.record()));
+        Stream<Listed> placeholders =
+                StackPlaceholders.matching(engine, filters).stream().map(record -> new Listed(record, null));
         return Reply.json(JsonOut.array(
-                filters.apply(engine).stream()
-                        .filter(container -> all || isUp(container.record()))
+                Stream.concat(containers, placeholders)
                         .limit(limit > 0 ? limit : Long.MAX_VALUE)
                         .toList(),
-                (out, container) -> {
-                    ContainerRecord record = withCurrentImageName(engine, container.record(), current);
-
+                (out, listed) -> {
+                    Container container = listed.container();
+                    if (container == null) {
+                        ContainerJson.summary(out, listed.record(), null, now, call.version());
+                        return;
+                    }
+                    ContainerRecord record = withCurrentImageName(engine, listed.record(), current);
                     ContainerJson.summary(out, record, sizes ? container.size() : null, now, call.version());
                     manifests.write(out, record);
                 }));
     }
+
+    /** An entry of the list. A placeholder has no container. */
+    private record Listed(ContainerRecord record, @Nullable Container container) {}
 
     /** Returns the number of most recent containers to list; 0 or less means all. */
     public static long limit(Call call) {

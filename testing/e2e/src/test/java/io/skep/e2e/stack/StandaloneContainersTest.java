@@ -130,7 +130,8 @@ class StandaloneContainersTest {
                         "-d")
                 .expect();
 
-        for (String command : List.of("stop", "stop cache", "down", "restart", "ps")) {
+        for (String command :
+                List.of("stop", "stop cache", "down", "down --remove-orphans", "kill", "restart", "ps", "ps --all")) {
             assertThat(compose(manager, file, command.split(" ", -1)).expectFailure())
                     .as(command)
                     .contains("stack wiki", "use skep compose");
@@ -142,6 +143,11 @@ class StandaloneContainersTest {
         assertThat(compose(manager, file, "run", "--rm", "-T", "app", "cat", "/pages/home")
                         .expect())
                 .isEqualTo("text");
+        compose(manager, file, "run", "--detach", "--name=helper", "cache").expect();
+        assertThat(compose(manager, file, "exec", "-T", "cache", "echo", "inside")
+                        .expect())
+                .isEqualTo("inside");
+        manager.docker("rm", "--force", "helper").expect();
 
         manager.skep("compose", "-f", file, "down").expect();
         compose(manager, file, "up", "-d").expect();

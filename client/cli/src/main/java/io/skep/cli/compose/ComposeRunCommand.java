@@ -141,6 +141,7 @@ final class ComposeRunCommand extends ComposeVerb {
         }
         session.daemon().surviveInterrupts();
         CommandContext terminal = session.terminal();
+        session.usesDependencies(!noDependencies);
         ComposeProject project = session.project(List.of(key));
         RunSpec published = RunSpec.ofOptions(List.of(), ports, terminal.environment());
         readVariables();

@@ -37,6 +37,7 @@ final class ComposeSession implements AutoCloseable {
     private String name;
     private ProjectIdentity.Stacks stacks;
     private RegistryLogins logins;
+    private boolean usesDependencies = true;
 
     ComposeSession(CommandContext raw, ComposeOptions options, DaemonClient daemon) {
         this.raw = raw;
@@ -80,6 +81,11 @@ final class ComposeSession implements AutoCloseable {
         stacks = new ExistingStacks(daemon::connect).ifReachable();
     }
 
+    /** Sets whether the verb may deploy the dependencies of its services. If not, they need no {@code env_file}. */
+    void usesDependencies(boolean uses) {
+        usesDependencies = uses;
+    }
+
     /** Returns the name of the project's stack. With {@code -p} or {@code COMPOSE_PROJECT_NAME}, it needs no files. */
     String name() throws IOException {
         if (name.isEmpty()) {
@@ -106,7 +112,7 @@ final class ComposeSession implements AutoCloseable {
     }
 
     ComposeProject project(List<String> services, Diagnostics diagnostics) throws IOException {
-        ComposeProject project = ComposeLoader.load(input(diagnostics), services, diagnostics);
+        ComposeProject project = ComposeLoader.load(input(diagnostics), services, usesDependencies, diagnostics);
         name = project.name();
         variables = project.variables();
         requireServices(project, services);

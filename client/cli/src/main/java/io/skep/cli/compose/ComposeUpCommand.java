@@ -87,6 +87,7 @@ final class ComposeUpCommand extends ComposeVerb {
         if (attached) {
             session.daemon().surviveInterrupts();
         }
+        session.usesDependencies(!noDependencies);
         ProjectDeployment deployment = options.deployment(session, renewsVolumes, recreatesDependencies);
         deployment.dependencies(!noDependencies);
         deployment.quietBuild(quietBuild);

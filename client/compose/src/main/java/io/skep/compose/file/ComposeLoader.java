@@ -66,7 +66,14 @@ public final class ComposeLoader {
      */
     public static ComposeProject load(ComposeInput input, List<String> services, Diagnostics diagnostics)
             throws ComposeException {
-        ComposeProject project = loadValidParts(input, services, diagnostics);
+        return load(input, services, true, diagnostics);
+    }
+
+    /** @param withDependencies if not, only the named services may be deployed from it */
+    public static ComposeProject load(
+            ComposeInput input, List<String> services, boolean withDependencies, Diagnostics diagnostics)
+            throws ComposeException {
+        ComposeProject project = loadValidParts(input, services, withDependencies, diagnostics);
         diagnostics.requireNoErrors();
         return project;
     }
@@ -78,8 +85,14 @@ public final class ComposeLoader {
      */
     public static ComposeProject loadValidParts(ComposeInput input, List<String> services, Diagnostics diagnostics)
             throws ComposeException {
+        return loadValidParts(input, services, true, diagnostics);
+    }
+
+    private static ComposeProject loadValidParts(
+            ComposeInput input, List<String> services, boolean withDependencies, Diagnostics diagnostics)
+            throws ComposeException {
         try {
-            return new ComposeLoader(input, diagnostics).load(services);
+            return new ComposeLoader(input, diagnostics).load(services, withDependencies);
         } catch (YamlException e) {
             diagnostics.add(Severity.ERROR, e.position(), "", e.reason());
             throw new ComposeException(diagnostics.all());
@@ -148,7 +161,7 @@ public final class ComposeLoader {
                 input.variableFiles().isEmpty() ? dotEnv(origin, ".") : input.variableFiles(), input.environment());
     }
 
-    private ComposeProject load(List<String> named) throws YamlException {
+    private ComposeProject load(List<String> named, boolean withDependencies) throws YamlException {
         Map<String, String> variables = projectVariables();
         String defaultName = defaultName(variables);
         String name = input.name().isEmpty() ? defaultName : input.name();
@@ -177,8 +190,8 @@ public final class ComposeLoader {
         Map<String, ComposeNode> active = new LinkedHashMap<>();
         Map<String, ComposeNode> inactive = new LinkedHashMap<>();
         Set<String> allProfiles = new TreeSet<>();
-        Set<String> selected =
-                ReachableServices.from(named, name, root.get("services").members());
+        Set<String> selected = ReachableServices.from(
+                named, withDependencies, name, root.get("services").members());
         for (Map.Entry<String, ComposeNode> entry :
                 root.get("services").members().entrySet()) {
             ComposeNode service = entry.getValue();

@@ -20,7 +20,8 @@ final class ReachableServices {
     private ReachableServices() {}
 
     /** @param named as in the files or in the cluster; none for all */
-    static Set<String> from(List<String> named, String project, Map<String, ComposeNode> services) {
+    static Set<String> from(
+            List<String> named, boolean withDependencies, String project, Map<String, ComposeNode> services) {
         if (named.isEmpty()) {
             return services.keySet();
         }
@@ -37,7 +38,7 @@ final class ReachableServices {
         Deque<String> open = new ArrayDeque<>(named);
         while (!open.isEmpty()) {
             for (String key : keysByName.getOrDefault(open.remove(), List.of())) {
-                if (reached.add(key)) {
+                if (reached.add(key) && withDependencies) {
                     open.addAll(references(Objects.requireNonNull(services.get(key))));
                 }
             }

@@ -155,6 +155,19 @@ class ComposeUpTest {
     }
 
     @Test
+    void needsNoEnvFileOfADependencyThatItLeavesOut() throws IOException {
+        project("partial", """
+                  web: {<<: *idle, depends_on: [db]}
+                  db: {<<: *idle, env_file: db.env}
+                """);
+        assertThat(compose("up -d web").expectFailure()).contains("db.env");
+        assertThat(compose("up -d --no-deps db").expectFailure()).contains("db.env");
+        compose("up -d --no-deps web").expect();
+        compose("run --rm -T --no-deps web true").expect();
+        assertThat(containers("db")).isEmpty();
+    }
+
+    @Test
     void staysAttachedUntilAnExitOrASignal() throws IOException, InterruptedException {
         project("suite", """
                   db: {<<: *idle, command: "sh -c 'echo listening; exec sleep 9999'"}

@@ -443,6 +443,9 @@ final class ComposeHostSwitch {
                 .restore(report);
         OwnerUnits.release();
         if (keepsCompose(records)) {
+            for (String id : records.read(PLAN).strings("OfUnits")) {
+                HostContainers.releaseVolumes(LocalApi.client(), id);
+            }
             OwnerUnits.start(units);
         }
         AtomicFiles.deleteTree(containerFiles(configuration.dataRoot()));

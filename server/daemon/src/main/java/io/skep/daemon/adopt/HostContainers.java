@@ -102,6 +102,11 @@ final class HostContainers {
         }
     }
 
+    /** Removes what has held the volumes of a {@code --rm} container. The volumes stay. */
+    static void releaseVolumes(ApiClient api, String containerId) throws IOException {
+        api.deleteIfExists("/containers/" + HOLDER + containerId);
+    }
+
     /** Starts the containers that ran. As at boot, one with a restart policy does not wait for a health check. */
     void start(Consumer<Finding> report) throws IOException, InterruptedException {
         restore(
@@ -142,7 +147,7 @@ final class HostContainers {
             if (!inspect(name).has("Id") && !DockerSnapshot.isOneOff(container)) {
                 new ContainerRequests(snapshot, container).create(api(), image(container));
             }
-            api().deleteIfExists("/containers/" + HOLDER + container.text("Id"));
+            releaseVolumes(api(), container.text("Id"));
         }
         if (DockerSnapshot.isOneOff(container) || inspect(name).flag("State", "Paused")) {
             return;

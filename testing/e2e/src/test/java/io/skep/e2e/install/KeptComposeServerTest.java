@@ -38,7 +38,7 @@ final class KeptComposeServerTest {
             String expected = server.host.shell(RUN).expect();
             Map<String, List<String>> results = new LinkedHashMap<>();
             assertThat(expected)
-                    .contains("nas.lan", "the mirror is current", "writers during the host's backup: 0")
+                    .contains("nas.lan", "tunnel is up", "the mirror is current", "writers during the host's backup: 0")
                     .doesNotContain("recreated");
             String files = server.host.shell(OWNERS_FILES).expect();
 
@@ -102,6 +102,33 @@ final class KeptComposeServerTest {
             server.assertOnSkepWithCompose();
             assertThat(host.shell("docker exec torrent-web-1 cat /data/rows").expect())
                     .isEqualTo("debian.iso");
+        }
+    }
+
+    @Test
+    void isUndoneIfAClosedPortOpensAndSurvivesPowerCuts() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvq")) {
+            start(server, "28");
+            DebianHost host = server.host;
+            String expected = host.shell(RUN).expect();
+
+            // This chain is Docker's own, and goes with it.
+            host.shell("iptables --insert DOCKER --source 198.18.0.0/15 --jump DROP")
+                    .expect();
+            assertThat(server.typeFailing(ADOPT)).contains("can now reach", "port 8003", "failed and was undone");
+            server.assertOnDocker();
+            assertThat(differences(server, RUN, expected)).as("after an undo").isEmpty();
+
+            host.shell("sync -f /var/lib").expect();
+            server.cutPowerAt(": replacing Docker", "test -e /var/lib/skep/engine/volumes/library/_data/video", ADOPT);
+            server.assertOnDocker();
+
+            server.cutPowerAt(": creating the cluster", "true", ADOPT);
+            server.assertOnSkepWithCompose();
+            server.type(ADOPT);
+            assertThat(differences(server, RUN, expected))
+                    .as("after two power cuts")
+                    .isEmpty();
         }
     }
 

@@ -2,6 +2,7 @@ package io.skep.e2e.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.api.NotificationServers;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.SharedHosts;
@@ -11,9 +12,11 @@ import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
@@ -132,6 +135,7 @@ class ProjectsTest {
                         .expectFailure())
                 .contains("shop");
 
+        manager.skep("dashboard", "up", "skep.home").expect();
         manager.skep("app", "name", "shop", "web", "till.home", "--login=all").expect();
         for (LabHost node : List.of(manager, worker)) {
             assertThat(cluster.curl(node.address(), "https://till.home", "--include")
@@ -139,9 +143,50 @@ class ProjectsTest {
                     .doesNotContain("first")
                     .containsPattern("^HTTP/\\S+ (30.|401|503)");
         }
+        String token =
+                manager.skep("user", "token", "anna", "till.home").lines().getFirst();
+        for (LabHost node : List.of(manager, worker)) {
+            cluster.awaitResponse(node.address(), "https://till.home", "first", "--header", token);
+        }
+
         manager.skep("app", "name", "shop", "web", "--reset").expect();
         assertThat(manager.skep("app", "ls").expect()).doesNotContain("till.home");
         assertThat(worker.docker("ps", "--quiet").expect()).isEqualTo(containers);
+    }
+
+    @Test
+    void notifiesOfAHangButNotOfPlannedChanges() throws Exception {
+        ProxyLab cluster = new ProxyLab(shared.managerAndWorker());
+        LabHost manager = cluster.manager();
+        LabHost worker = shared.lab().host(2);
+        try (NotificationServers servers =
+                new NotificationServers(shared.lab().state(), shared.lab().gateway())) {
+            Supplier<List<String>> titles = () -> servers.ntfyMessages().stream()
+                    .filter(message -> message.toString().contains("shop"))
+                    .map(NotificationServers.Received::title)
+                    .toList();
+            manager.skep(servers.addNtfy("--delay=1s")).expect();
+            manager.skep("app", "policy", worker.name(), "approved").expect();
+            compose(SHOP.formatted("first"), "up", "--detach", "--wait");
+            cluster.awaitResponse(manager.address(), "https://shop.home", "first");
+            compose(SHOP.formatted("first"), "stop");
+            awaitState("shop", "stopped");
+            compose(SHOP.formatted("second"), "up", "--detach", "--wait");
+            cluster.awaitResponse(manager.address(), "https://shop.home", "second");
+
+            // Its port stays open and it has no health check, so only the probe can tell.
+            worker.docker("kill", "--signal=STOP", "shop-web-1").expect();
+            Await.untilMatches("the hang is sent", Duration.ofMinutes(3), titles, sent -> !sent.isEmpty());
+            assertThat(problems()).contains("at shop.home");
+            Await.untilPrints(() -> manager.skep("status", "history", "shop"), "at shop.home");
+
+            worker.docker("kill", "--signal=CONT", "shop-web-1").expect();
+            Await.untilContains(() -> titles.get().toString(), "Resolved");
+            assertThat(titles.get())
+                    .satisfiesExactly(
+                            title -> assertThat(title).startsWith("project ").contains("at shop.home"),
+                            title -> assertThat(title).startsWith("Resolved: project "));
+        }
     }
 
     /** Returns the lines of the status that are about projects. */

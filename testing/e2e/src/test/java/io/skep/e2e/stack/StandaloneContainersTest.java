@@ -48,6 +48,8 @@ class StandaloneContainersTest {
         LabSwarm swarm = new LabSwarm(lab);
         swarm.init(manager);
         swarm.join(worker, "worker");
+        // As after an upgrade. The status then has a notice for as long as a project runs.
+        manager.skep("app", "policy", worker.name(), "quiet").expect();
     }
 
     @AfterAll
@@ -87,7 +89,7 @@ class StandaloneContainersTest {
         assumeTrue(Files.isExecutable(COMPOSE), "Compose is not installed");
         String file = project("shop", "replicas: 1");
         compose(file, "up", "-d").expect();
-        Await.untilContains(() -> manager.skep("status").out(), "Docker Compose runs project shop, which");
+        Await.untilContains(() -> manager.skep("status").out(), "Docker Compose runs project shop, whose");
         assertThat(manager.skep("node", "preview-loss", worker.name()).out()).contains("shop", "Docker Compose");
         assertThat(deploy(file).expectFailure()).contains("two writers", "docker compose -p shop down");
 
@@ -103,7 +105,7 @@ class StandaloneContainersTest {
 
         manager.skep("compose", "-f", file, "down").expect();
         compose(file, "up", "-d").expect();
-        Await.untilContains(() -> manager.skep("status").out(), "Docker Compose runs project shop, which");
+        Await.untilContains(() -> manager.skep("status").out(), "Docker Compose runs project shop, whose");
         assertThat(manager.skep("start", "shop_app").expectFailure()).contains("two writers");
         compose(file, "down").expect();
     }

@@ -69,7 +69,7 @@ public final class ComposeLoader {
         return load(input, services, true, diagnostics);
     }
 
-    /** @param withDependencies if not, only the named services may be deployed from it */
+    /** The same. Without dependencies, only the named services may be deployed from it. */
     public static ComposeProject load(
             ComposeInput input, List<String> services, boolean withDependencies, Diagnostics diagnostics)
             throws ComposeException {

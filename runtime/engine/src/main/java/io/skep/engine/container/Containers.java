@@ -305,6 +305,8 @@ public final class Containers {
             throw EngineException.conflict("container " + former.getId() + " already exists");
         }
         Image image = images.require(request.getConfig().getImage(), "");
+        // An adoption that was undone has set only its record aside.
+        new ContainerStorage(former.getId(), context.containerd(), context.layers()).delete();
         var _ = create(
                 former,
                 request.toBuilder()

@@ -242,6 +242,33 @@ final class ImageArchives {
         }
     }
 
+    /** Loads one image of an archive under these names, whatever else the archive has or names. */
+    void loadOnly(InputStream in, String digest, List<Reference> names) throws IOException, InterruptedException {
+        Lease lease = store.lease("load " + UUID.randomUUID());
+        try {
+            ContentDescriptor target = index(read(in, lease)).manifests().stream()
+                    .filter(each -> each.digest().equals(digest))
+                    .map(each -> new ContentDescriptor(each.mediaType(), each.digest(), each.size()))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException("the archive has another image than " + digest));
+            List<ContentDescriptor> configurations = new ArrayList<>();
+            if (!ingest(target, List.of(), 0, lease, configurations) || configurations.isEmpty()) {
+                throw new IOException("content of image " + digest + " not found in archive");
+            }
+            names.forEach(name -> store.name(name.canonical(), target));
+        } finally {
+            lease.release(false);
+        }
+    }
+
+    private static ImageDocument.Index index(ArchiveEntries content) throws IOException {
+        if (ImageDocument.parse(MediaTypes.OCI_INDEX, content.metadataFile("index.json"))
+                instanceof ImageDocument.Index index) {
+            return index;
+        }
+        throw new IOException("invalid index.json: expected an image index");
+    }
+
     private ArchiveEntries read(InputStream in, Lease lease) throws IOException, InterruptedException {
         ArchiveEntries content = new ArchiveEntries();
         long listBytes = 0;
@@ -325,10 +352,7 @@ final class ImageArchives {
     private List<String> loadLayout(
             ArchiveEntries content, List<String> platforms, Lease lease, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
-        if (!(ImageDocument.parse(MediaTypes.OCI_INDEX, content.metadataFile("index.json"))
-                instanceof ImageDocument.Index index)) {
-            throw new IOException("invalid index.json: expected an image index");
-        }
+        ImageDocument.Index index = index(content);
         List<OciPlatform> wanted = platforms.stream().map(ImageStore::platform).toList();
         List<String> loaded = new ArrayList<>();
         for (ContentDescriptor image : index.manifests()) {

@@ -57,7 +57,7 @@ public final class Images {
         queries = new ImageQueries(store, users);
         removal = new ImageRemoval(store, users, queries, this.events, timings);
         ImagePull pull = new ImagePull(store, registries, peers, recent);
-        spares = new SpareImages(store, users, registries, pull);
+        spares = new SpareImages(store, users, registries, pull, archives);
         distribution =
                 new ImageDistribution(store, registries, pull, new ImagePush(store, registries), this.events, timings);
         builds = new BuildImages(store, archives, this.events);

@@ -8,6 +8,8 @@ import io.skep.image.distribution.RegistryCredentials;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.Reference;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -15,8 +17,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Finds out which images need a copy on a second node, and stores such copies. A copy is named only by its digest,
- * because a tag on a manager would decide what the next deployment runs. Thread-safe.
+ * Finds out which images need a copy on a second node or in a backup, and stores such copies. A copy is named only by
+ * its digest, because a tag on a manager would decide what the next deployment runs. Thread-safe.
  */
 public final class SpareImages {
     /** What is known about an image's registry. */
@@ -40,8 +42,11 @@ public final class SpareImages {
     private final ImageUsers users;
     private final DistributionClient registries;
     private final ImagePull pull;
+    private final ImageArchives archives;
 
-    SpareImages(ImageStore store, ImageUsers users, DistributionClient registries, ImagePull pull) {
+    SpareImages(
+            ImageStore store, ImageUsers users, DistributionClient registries, ImagePull pull, ImageArchives archives) {
+        this.archives = archives;
         this.store = store;
         this.users = users;
         this.registries = registries;
@@ -59,7 +64,7 @@ public final class SpareImages {
             ImageOrigins.Naming naming =
                     ImageOrigins.naming(store, image.names().getFirst());
             return new Stored(
-                    (reference.endsWith(variant.manifest().digest()) ? variant.manifest() : image.target()).digest(),
+                    target(reference, image).digest(),
                     variant.config().platform().toString(),
                     variant.document().layers().stream()
                             .mapToLong(ContentDescriptor::size)
@@ -129,5 +134,30 @@ public final class SpareImages {
         }
         store.removeNames(List.of(record), false);
         return true;
+    }
+
+    private static ContentDescriptor target(String reference, ResolvedImage image) {
+        ContentDescriptor manifest = image.variant().manifest();
+        return reference.endsWith(manifest.digest()) ? manifest : image.target();
+    }
+
+    /** Writes an archive for {@code docker load}, without names, of the version that {@link #find} has returned. */
+    public void export(String reference, String digest, OutputStream out) throws IOException {
+        ContentDescriptor target = store.named(reference)
+                .map(image -> target(reference, image))
+                .filter(found -> found.digest().equals(digest))
+                .orElseThrow(() -> new IOException("image " + reference + " has changed meanwhile"));
+        archives.export(target, List.of(), true, out);
+    }
+
+    /** Loads such an archive, and gives the image those of the names that are free. */
+    public void restore(InputStream in, String digest, List<String> names) throws IOException, InterruptedException {
+        archives.loadOnly(
+                in,
+                digest,
+                names.stream()
+                        .filter(name -> store.named(name).isEmpty())
+                        .map(ImageNames::parseOrLatest)
+                        .toList());
     }
 }

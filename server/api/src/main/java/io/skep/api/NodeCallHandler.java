@@ -6,6 +6,7 @@ import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.skep.api.app.ProjectActionEndpoints;
 import io.skep.api.backend.EngineProvider;
+import io.skep.api.backup.LocalAppBackupEndpoints;
 import io.skep.api.distribution.RegistryReplicationEndpoints;
 import io.skep.api.engine.BuildEndpoints;
 import io.skep.api.engine.ContainerList;
@@ -59,6 +60,7 @@ public final class NodeCallHandler {
         new ContainerList(engineProvider).addTo(forManagers);
         new PeerBlobEndpoint(engineProvider).addTo(forManagers);
         new LocalImageEndpoints(engineProvider).addTo(forManagers);
+        new LocalAppBackupEndpoints(engineProvider).addTo(forManagers);
         new LocalLogEndpoints(engineProvider).addTo(forManagers);
         new BuildEndpoints(engineProvider, null).addBuildKitEndpoints(forManagers);
         new LocalVolumeEndpoints(engineProvider).addTo(forManagers);

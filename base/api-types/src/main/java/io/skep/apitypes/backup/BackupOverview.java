@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextRun when the next scheduled run is due
  * @param steps the steps of a complete run
  * @param mounts the mounts of all services; absent only before Skep 0.3
+ * @param apps what the repository has of each app; absent without a repository, and before Skep 0.6
  * @param warnings about unprotected mounts, and the repository's location
  */
 public record BackupOverview(
@@ -41,7 +42,28 @@ public record BackupOverview(
         @Nullable Instant nextRun,
         List<Step> steps,
         @Nullable List<Mount> mounts,
+        @Nullable List<App> apps,
         List<String> warnings) {
+
+    /**
+     * What the repository has of a stack, a project, or a service outside stacks.
+     *
+     * @param name its name
+     * @param canStart whether the backup and the registries have all that it needs; this is not a trial
+     * @param severalMoments why the latest backups of its volumes are not of one moment
+     * @param images the images that the backup has, because no registry does
+     * @param directory the project directory whose files the backup has
+     * @param nodeId the node of that directory
+     * @param leftOut what the backup lacks, each with the reason
+     */
+    public record App(
+            String name,
+            boolean canStart,
+            @OmitEmpty String severalMoments,
+            List<String> images,
+            @OmitEmpty String directory,
+            @OmitEmpty String nodeId,
+            List<String> leftOut) {}
     /**
      * The latest result of one step.
      *

@@ -69,5 +69,17 @@ public final class BackupRoutes {
             .takes(RestoredSnapshot.Request.class)
             .returns(RestoredSnapshot.class);
 
+    /** Loads images that no registry has from a repository. Any node serves it, also outside a swarm. */
+    public static final ApiRoute<None, RestoredParts.ImageRequest, RestoredParts> RESTORE_IMAGES = ApiRoute.of(
+                    "POST", "/skep/backup/images/restore")
+            .takes(RestoredParts.ImageRequest.class)
+            .returns(RestoredParts.class);
+
+    /** Puts a stack's project directory on the node that replaces a lost one, and lets its services use it there. */
+    public static final ApiRoute<None, RestoredParts.FileRequest, RestoredParts> RESTORE_DIRECTORY = ApiRoute.of(
+                    "POST", "/skep/backup/directories/{name}/restore")
+            .takes(RestoredParts.FileRequest.class)
+            .returns(RestoredParts.class);
+
     private BackupRoutes() {}
 }

@@ -51,6 +51,7 @@ public final class BackupCommand implements Runnable {
                 .addSubcommand(new BackupAcceptCommand(terminal))
                 .addSubcommand(new BackupCheckCommand(terminal))
                 .addSubcommand(new BackupStatusCommand(terminal))
+                .addSubcommand(new BackupAppsCommand(terminal))
                 .addSubcommand(new RestoreCommand(terminal));
     }
 

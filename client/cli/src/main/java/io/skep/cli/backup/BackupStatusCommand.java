@@ -84,6 +84,10 @@ final class BackupStatusCommand implements Callable<Integer> {
             // Skep 0.2 reports unprotected mounts only as warnings.
             ResponseText.printWarnings(terminal, status.warnings());
         }
+        if (status.apps() != null && !status.apps().stream().allMatch(BackupOverview.App::canStart)) {
+            terminal.out().println();
+            terminal.out().println("Not every app could start from its backup; see: skep backup apps");
+        }
         return code;
     }
 

@@ -4,7 +4,9 @@ import static io.skep.cli.engine.JsonFields.printable;
 import static io.skep.cli.engine.JsonFields.text;
 
 import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.RestoredParts;
 import io.skep.apitypes.backup.VolumeRestorePreview;
 import io.skep.apitypes.backup.VolumeRestoreReport;
 import io.skep.apitypes.volume.VolumeDetails;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,11 +31,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each lost node's labels and pinned volumes to its replacement, as soon as that has joined. It acts on what the
- * cluster reports, so a second run continues an interrupted one.
+ * Gives each lost node's labels, project directories and pinned volumes to its replacement, as soon as that has joined.
+ * It acts on what the cluster reports, so a second run continues an interrupted one.
  */
 final class LostNodeRestore {
     private static final Duration POLL_PERIOD = Duration.ofSeconds(1);
@@ -48,6 +52,9 @@ final class LostNodeRestore {
 
     /** The host paths that were restored, each with the IDs of its lost and its new node. */
     private final Set<List<String>> restoredPaths = new HashSet<>();
+
+    /** The apps whose project directories have not been restored, by the ID of their node. */
+    private final Map<String, List<BackupOverview.App>> directories = new HashMap<>();
 
     /** A node as the API lists it. */
     private record Member(JsonView json) {
@@ -97,6 +104,11 @@ final class LostNodeRestore {
      * @throws IOException if some volumes were not restored
      */
     void run(Duration timeout) throws IOException, InterruptedException {
+        Stream.ofNullable(daemon.api().call(BackupRoutes.STATUS.at()).apps())
+                .flatMap(List::stream)
+                .forEach(app -> directories
+                        .computeIfAbsent(app.nodeId(), _ -> new ArrayList<>())
+                        .add(app));
         Set<String> announced = new HashSet<>();
         List<Member> finalNodes = PollLoop.every(POLL_PERIOD).until(attempt -> {
             List<Member> nodes = nodes();
@@ -130,9 +142,8 @@ final class LostNodeRestore {
             List<VolumeDetails> owned = volumes.stream()
                     .filter(volume -> isPinned(volume) && volume.ownerId().equals(lost.id()))
                     .toList();
-            if (lost.isReady()
-                    || replacedIds.contains(lost.id())
-                    || (owned.isEmpty() && lost.labels().isEmpty())) {
+            boolean needed = !owned.isEmpty() || !lost.labels().isEmpty();
+            if (lost.isReady() || replacedIds.contains(lost.id()) || !(needed || directories.containsKey(lost.id()))) {
                 continue;
             }
             String wanted = replacements.getOrDefault(
@@ -143,12 +154,35 @@ final class LostNodeRestore {
             if (found.size() == 1) {
                 replacedIds.add(lost.id());
                 copyLabels(lost, found.getFirst().id());
+                // Before the volumes, which would create the directories above them for root.
+                directories.getOrDefault(lost.id(), List.of()).forEach(app -> restoreDirectory(app, found.getFirst()));
+                directories.remove(lost.id());
                 owned.forEach(volume -> restore(volume, lost, found.getFirst(), nodes));
-            } else {
+            } else if (needed) {
                 awaited.add(found.isEmpty() ? wanted : "a single node named " + wanted);
             }
         }
         return awaited;
+    }
+
+    private void restoreDirectory(BackupOverview.App app, Member node) {
+        try {
+            RestoredParts result = daemon.api()
+                    .call(BackupRoutes.RESTORE_DIRECTORY
+                            .at(app.name())
+                            .withBody(new RestoredParts.FileRequest(node.id(), at == null ? "" : at.toString())));
+            result.restored().forEach(path -> say("Restored " + path + " on node " + node.name() + "."));
+            ResponseText.printWarnings(terminal, result.warnings());
+        } catch (IOException e) {
+            warnAboutDirectory(app, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void warnAboutDirectory(BackupOverview.App app, String cause) {
+        ResponseText.printWarnings(
+                terminal,
+                List.of("the files in " + app.directory() + " are not restored: " + cause
+                        + "; fix that, and run this command again"));
     }
 
     private static boolean isPinned(VolumeDetails volume) {
@@ -230,6 +264,13 @@ final class LostNodeRestore {
     }
 
     private void finish(List<Member> nodes, List<VolumeDetails> volumes) throws IOException {
+        for (Member node : nodes) {
+            if (!node.isReady()) {
+                directories
+                        .getOrDefault(node.id(), List.of())
+                        .forEach(app -> warnAboutDirectory(app, "no node replaces " + node.name()));
+            }
+        }
         List<String> left = new ArrayList<>();
         for (VolumeDetails volume : volumes) {
             String name = printable(volume.name());

@@ -5,6 +5,7 @@ import static io.skep.cli.engine.JsonFields.printable;
 import io.skep.apitypes.backup.BackupConfiguration;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.RepositoryAccess;
+import io.skep.apitypes.backup.RestoredParts;
 import io.skep.apitypes.backup.RestoredSnapshot;
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.apitypes.backup.StateBackupRoutes;
@@ -20,9 +21,12 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.registry.RegistryRestoreCommand;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiRequest;
 import io.skep.store.view.StackFileTree;
+import io.skep.wire.BackupRepository;
+import io.skep.wire.ClusterBackups;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -105,7 +109,7 @@ public final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--volumes",
             description =
-                    "Also give the labels and volumes of each lost node to the new node with its host name, once that has joined; run it again to continue")
+                    "Also give the labels, project directories and volumes of each lost node to the new node with its host name, once that has joined; run it again to continue")
     private boolean volumes;
 
     @Option(
@@ -149,7 +153,14 @@ public final class RestoreCommand implements Callable<Integer> {
         if (volumes && !dryRun && isManagerOf(backup)) {
             requireSameMode();
             terminal.out().println("This node manages that cluster already, so its state stays as it is.");
+            restoreImages(backup, repository);
         } else {
+            // Before the state, whose tasks start at once. A node in a swarm is refused below.
+            if (!dryRun
+                    && backup.cluster().getBackups().getAppsCount() > 0
+                    && daemon.api().get("/info").text("Swarm", "LocalNodeState").equals("inactive")) {
+                restoreImages(backup, repository);
+            }
             restoreState(backup, content, repository);
         }
         if (volumes && !dryRun) {
@@ -256,6 +267,45 @@ public final class RestoreCommand implements Callable<Integer> {
                             + " \"skep backup configure\" had at the time of the backup");
         }
         return content;
+    }
+
+    private void restoreImages(StateBackup backup, @Nullable RepositoryAccess given) {
+        ClusterBackups backups = backup.cluster().getBackups();
+        List<RestoredParts.Image> images = backups.getAppsList().stream()
+                .flatMap(app -> app.getImagesList().stream())
+                .distinct()
+                .map(image -> new RestoredParts.Image(image.getReference(), image.getDigest(), image.getTagged()))
+                .toList();
+        if (images.isEmpty()) {
+            return;
+        }
+        RepositoryAccess repository =
+                given != null ? given : access(backups.getSettings().getRepository());
+        try {
+            RestoredParts result = daemon.api()
+                    .call(BackupRoutes.RESTORE_IMAGES
+                            .at()
+                            .withBody(new RestoredParts.ImageRequest(repository, images)));
+            result.restored()
+                    .forEach(image -> terminal.out()
+                            .println("Restored image " + printable(UpdatedImages.shortName(image)) + "."));
+            ResponseText.printWarnings(terminal, result.warnings());
+        } catch (IOException e) {
+            terminal.err()
+                    .println("WARNING: the images that no registry has are not restored: " + printable(e.getMessage())
+                            + "; run this command again with --volumes");
+        }
+    }
+
+    private static RepositoryAccess access(BackupRepository stored) {
+        return new RepositoryAccess(
+                stored.getLocation(),
+                stored.getPassword(),
+                stored.getS3AccessKeyId(),
+                stored.getS3SecretAccessKey(),
+                stored.getS3Region(),
+                stored.getSshPrivateKey(),
+                stored.getSshKnownHosts());
     }
 
     private void restoreFiles(StateBackup backup) {

@@ -46,7 +46,7 @@ final class BackupCommands {
                 change(
                         transaction,
                         command.getBackUpVolume(),
-                        volume -> BackupRecords.started(transaction.state(), volume));
+                        volume -> BackupRecords.started(transaction.state(), withGroup(volume, command)));
                 return CommandResults.ofId(id);
             }
             case DEFER -> change(transaction, command.getDefer(), volume -> BackupRecords.due(volume, now));
@@ -96,6 +96,15 @@ final class BackupCommands {
         return CommandResults.empty();
     }
 
+    /** A backup that was running already has its origin, and stays as it is. */
+    private static VolumeRecord withGroup(VolumeRecord volume, UpdateBackups command) {
+        return command.hasGroup() && !volume.getJob().hasOrigin()
+                ? volume.toBuilder()
+                        .setJob(volume.getJob().toBuilder().setGroup(command.getGroup()))
+                        .build()
+                : volume;
+    }
+
     private static void change(Transaction transaction, String name, UnaryOperator<VolumeRecord> change) {
         VolumeRecord volume = transaction.state().volumes().get(name);
         VolumeRecord next = volume == null ? null : change.apply(volume);
@@ -123,7 +132,7 @@ final class BackupCommands {
         if (backups.hasSettings()) {
             cancel(transaction, now, backups, "");
         }
-        backups.clearSteps().clearUnpinnedVolumes().clearLastRun().setSince(ProtoTimes.timestamp(now));
+        backups.clearSteps().clearApps().clearUnpinnedVolumes().clearLastRun().setSince(ProtoTimes.timestamp(now));
         for (VolumeRecord volume : transaction.state().volumes().values()) {
             if (volume.hasLastBackup()
                     || volume.hasBackupReview()
@@ -175,6 +184,9 @@ final class BackupCommands {
                         .setError(result.getError());
         if (result.getError().isEmpty()) {
             outcome.setSucceededAt(ProtoTimes.timestamp(now));
+            if (result.getStep().equals("state")) {
+                backups.clearApps().addAllApps(result.getAppsList());
+            }
             if (NodeCapabilities.managersSupport(state, FeatureLevel.APPLICATIONS)) {
                 outcome.setSuccesses(outcome.getSuccesses() + 1);
             }

@@ -232,6 +232,8 @@ public final class RoutePermissions {
                 "POST /skep/backup/check",
                 "GET /skep/backup/snapshots",
                 "POST /skep/backup/fetch",
+                "POST /skep/backup/images/restore",
+                "POST /skep/backup/directories/{name}/restore",
                 "POST /skep/registry/restore",
                 "POST /skep/files/restore",
                 "GET /skep/volumes/{name}/restore",

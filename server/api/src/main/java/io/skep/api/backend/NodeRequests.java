@@ -14,8 +14,9 @@ import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
 import java.io.IOException;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** Sends a request with a small response from a manager to a node. */
+/** Sends a request from a manager to a node. */
 public final class NodeRequests {
     private static final int RESPONSE_BYTES_MAX = 16 << 20;
 
@@ -75,6 +76,23 @@ public final class NodeRequests {
     /** Returns the body of a successful response. It has no timeout; interrupt the thread to cancel it. */
     public static ByteString send(ClusterAccess cluster, Node node, String method, String uri, ByteString body)
             throws IOException, InterruptedException {
+        return send(cluster, node, method, uri, body, null);
+    }
+
+    /** Receives the body of a successful response in pieces. */
+    public interface Receiver {
+        void accept(ByteString piece) throws IOException;
+    }
+
+    /** Calls a route whose response may have any size. */
+    public static void download(ClusterAccess cluster, Node node, RouteCall<?, ?, ?> call, Receiver receiver)
+            throws IOException, InterruptedException {
+        var _ = send(cluster, node, call.route().method(), call.uri(), ByteString.EMPTY, receiver);
+    }
+
+    private static ByteString send(
+            ClusterAccess cluster, Node node, String method, String uri, ByteString body, @Nullable Receiver receiver)
+            throws IOException, InterruptedException {
         NodeCallStream<NodeRequest, NodeAnswer> call;
         try {
             call = open(cluster, node, method, uri);
@@ -89,13 +107,13 @@ public final class NodeRequests {
                         .build());
             }
             call.write(NodeRequest.newBuilder().setEnd(true).build());
-            return response(call);
+            return response(call, receiver);
         } finally {
             call.cancel();
         }
     }
 
-    private static ByteString response(NodeCallStream<NodeRequest, NodeAnswer> call)
+    private static ByteString response(NodeCallStream<NodeRequest, NodeAnswer> call, @Nullable Receiver receiver)
             throws IOException, InterruptedException {
         ByteString body = ByteString.EMPTY;
         int status = 0;
@@ -106,7 +124,11 @@ public final class NodeRequests {
                 throw new IOException("lost the connection to the node");
             }
             status = Math.max(status, answer.getStatus());
-            body = body.concat(answer.getData());
+            if (receiver != null && status < 300) {
+                receiver.accept(answer.getData());
+            } else {
+                body = body.concat(answer.getData());
+            }
             if (body.size() > RESPONSE_BYTES_MAX) {
                 throw new IOException("the node's response exceeds " + ByteSizes.format(RESPONSE_BYTES_MAX));
             }

@@ -1,6 +1,7 @@
 package io.skep.api.backup;
 
 import io.skep.api.backend.ActivityTurns;
+import io.skep.backup.app.AppNodes;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.run.BackupCluster;
 import io.skep.control.data.activity.Activity;
@@ -90,6 +91,11 @@ public final class ManagerBackupCluster implements BackupCluster {
     @Override
     public List<StackFileTree> importFileTrees(ClusterState state, Path directory) throws IOException {
         return node.fileTrees().restore(StackFileTree.of(state), directory);
+    }
+
+    @Override
+    public AppNodes nodes() {
+        return new RemoteAppNodes(cluster);
     }
 
     private RegistryStore registry() throws IOException {

@@ -2,6 +2,7 @@ package io.skep.api.backup;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.EngineProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
@@ -21,6 +22,7 @@ import io.skep.apitypes.backup.RestoredSnapshot;
 import io.skep.apitypes.backup.StateFetchRequest;
 import io.skep.apitypes.backup.VolumeRestorePreview;
 import io.skep.apitypes.backup.VolumeRestoreReport;
+import io.skep.backup.app.AppCoverage;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.mount.MountStatus;
 import io.skep.backup.restic.ResticDirectories;
@@ -101,6 +103,20 @@ public final class RepositoryEndpoints {
                 router,
                 BackupRoutes.RESTORE_SHIPPED_FILES,
                 call -> restoreFiles(at(call.body().at())));
+        add(
+                router,
+                BackupRoutes.RESTORE_IMAGES,
+                call -> new ImageRestorer(
+                                new EngineProvider(engine).engine().images().spares(), directories)
+                        .restore(call.body()));
+        add(
+                router,
+                BackupRoutes.RESTORE_DIRECTORY,
+                call -> new DirectoryRestorer(provider.cluster(), new BackupRunner(cluster(), directories), directories)
+                        .restore(
+                                call.path("name"),
+                                call.body().node(),
+                                at(call.body().at())));
         add(router, BackupRoutes.PREVIEW_VOLUME_RESTORE, call -> previewRestore(call.path("name"), call.query()));
         add(router, BackupRoutes.RESTORE_VOLUME, call -> restoreVolume(call.path("name"), call.body()));
     }
@@ -184,6 +200,7 @@ public final class RepositoryEndpoints {
                 inSeconds(status.nextRun()),
                 status.steps().stream().map(step -> describe(state, step)).toList(),
                 mounts.stream().map(RepositoryEndpoints::describe).toList(),
+                backups.hasSettings() ? AppCoverage.of(state, mounts) : null,
                 backups.hasSettings()
                         ? Stream.concat(setupWarnings.stream(), warnings(mounts).stream())
                                 .toList()

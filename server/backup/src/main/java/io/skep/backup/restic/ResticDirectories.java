@@ -1,18 +1,22 @@
 package io.skep.backup.restic;
 
+import io.skep.certs.PrivateFiles;
 import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The directories of a node for its work with restic.
  *
  * @param credentials on a tmpfs; holds the credential files of running commands
  * @param cache restic's cache of encrypted metadata
- * @param staging on the data disk; holds the cluster registry's images and the shipped files on their way to or from
- *     the repository
+ * @param staging on the data disk; holds images and the shipped files on their way to or from the repository
  */
 public record ResticDirectories(Path credentials, Path cache, Path staging) {
+    /** Static, because the whole process shares one staging directory. */
+    private static final ReentrantLock STAGING = new ReentrantLock();
+
     public static ResticDirectories of(Path dataRoot, Path execRoot) {
         return new ResticDirectories(
                 execRoot.resolve("restic"), dataRoot.resolve("restic/cache"), dataRoot.resolve("restic/staging"));
@@ -28,5 +32,26 @@ public record ResticDirectories(Path credentials, Path cache, Path staging) {
         AtomicFiles.deleteTree(credentials);
         AtomicFiles.deleteTree(staging);
         AtomicFiles.deleteTree(pathStaging());
+    }
+
+    /** Work in the staging directory. */
+    public interface StagingUser<T> {
+        T use(Path directory) throws IOException, InterruptedException;
+    }
+
+    /** Lends the staging directory, which is empty before and afterwards. */
+    public <T> T withStaging(StagingUser<T> user) throws IOException, InterruptedException {
+        STAGING.lockInterruptibly();
+        try {
+            AtomicFiles.deleteTree(staging);
+            PrivateFiles.createDirectory(staging);
+            try {
+                return user.use(staging);
+            } finally {
+                AtomicFiles.deleteTree(staging);
+            }
+        } finally {
+            STAGING.unlock();
+        }
     }
 }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param size null if it is unknown, as before Skep 0.5
  * @param suspicion completes "the backup"; empty for a sound one
- * @param kept the short IDs of the sound snapshots that retention keeps until the owner accepts a loss, oldest first
+ * @param kept the short IDs of the sound snapshots that retention keeps until the owner accepts a loss, oldest first;
+ *     for the cluster state, the digests of the images that it needs
  * @param oldDump a dump command did not run, because its service had no running task
  */
 public record SnapshotFacts(

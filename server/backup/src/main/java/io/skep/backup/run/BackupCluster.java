@@ -1,5 +1,6 @@
 package io.skep.backup.run;
 
+import io.skep.backup.app.AppNodes;
 import io.skep.backup.file.StateBackup;
 import io.skep.control.data.activity.Activity;
 import io.skep.store.ClusterState;
@@ -43,4 +44,6 @@ public interface BackupCluster {
 
     /** Loads the file trees of a state from such a directory; returns those that it lacks. */
     List<StackFileTree> importFileTrees(ClusterState state, Path directory) throws IOException;
+
+    AppNodes nodes();
 }

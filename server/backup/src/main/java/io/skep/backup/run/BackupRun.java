@@ -1,6 +1,7 @@
 package io.skep.backup.run;
 
 import io.skep.apitypes.ErrorCode;
+import io.skep.backup.app.AppVolumes;
 import io.skep.backup.content.BackupWarnings;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupRunner.Result;
@@ -22,18 +23,20 @@ import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of backup steps on a manager: the volumes one at a time, then the registry, the shipped files and the state,
- * then retention and the check. A failed step does not stop later steps. A volume with a dump command, which may hang,
- * delays only retention and the check. So does a busy volume in the owner's run; an automatic run marks it as due
+ * One run of backup steps on a manager: the volumes, one app at a time, then the registry, the shipped files and the
+ * state, then retention and the check. A failed step does not stop later steps. A volume with a dump command, which may
+ * hang, delays only retention and the check. So does a busy volume in the owner's run; an automatic run marks it as due
  * instead.
  */
 public final class BackupRun {
@@ -149,7 +152,7 @@ public final class BackupRun {
                     && waiting.size() == 1
                     && !sharesDump(cluster.localState(), waiting.getFirst())) {
                 // Queuing blocks this thread, so only the last volume does it.
-                start(waiting.removeFirst(), true);
+                start(List.of(waiting.removeFirst()), true);
                 continue;
             }
             Map<String, String> jobs = Map.copyOf(started);
@@ -182,12 +185,21 @@ public final class BackupRun {
     private void startVolumes() throws InterruptedException {
         for (String name : List.copyOf(waiting)) {
             requireNotCancelled();
+            if (!waiting.contains(name)) {
+                continue;
+            }
             if (automatic != null && isBusy(cluster.localState(), name, automatic)) {
                 waiting.remove(name);
                 var _ = cluster.execute(UpdateBackups.newBuilder().setDefer(name));
             } else if (!mustWait(cluster.localState(), name)) {
-                waiting.remove(name);
-                start(name, false);
+                ClusterState state = cluster.localState();
+                List<String> group = new ArrayList<>(List.of(name));
+                new AppVolumes(state)
+                        .companions(name).stream()
+                                .filter(other -> waiting.contains(other) && !isBusy(state, other, automatic))
+                                .forEach(group::add);
+                waiting.removeAll(group);
+                start(group, false);
             }
         }
     }
@@ -232,10 +244,29 @@ public final class BackupRun {
                 && new BackupLabels(state).dumpServices(volume).stream().anyMatch(dumping::contains);
     }
 
-    private void start(String name, boolean queue) throws InterruptedException {
+    /** Starts the backups of volumes that are paused together, and waits for them. */
+    private void start(List<String> names, boolean queue) throws InterruptedException {
+        UpdateBackups.Builder command = UpdateBackups.newBuilder();
+        if (names.size() > 1) {
+            command.getGroupBuilder().setId(UUID.randomUUID().toString()).setSize(names.size());
+        }
+        for (String name : names) {
+            submit(command.clone().setBackUpVolume(name), queue);
+        }
+        Map<String, String> jobs = new HashMap<>(started);
+        jobs.keySet().retainAll(names);
+        VolumeRecord volume = cluster.localState().volumes().get(names.getFirst());
+        boolean dumps = volume != null && volume.getJob().getDumpsCount() > 0;
+        await(
+                state -> jobs.entrySet().stream()
+                        .allMatch(job -> BackupRunner.hasEnded(state, job.getKey(), job.getValue())),
+                dumps ? dumpPatience : Duration.ofNanos(Long.MAX_VALUE));
+    }
+
+    private void submit(UpdateBackups.Builder command, boolean queue) throws InterruptedException {
+        String name = command.getBackUpVolume();
         String id;
         try {
-            UpdateBackups.Builder command = UpdateBackups.newBuilder().setBackUpVolume(name);
             id = queue
                     ? cluster.executeInTurn(VolumeJobs.backupRequest(cluster.localState(), name), () -> command)
                     : cluster.execute(command);
@@ -255,9 +286,6 @@ public final class BackupRun {
             return;
         }
         started.put(name, id);
-        VolumeRecord volume = cluster.localState().volumes().get(name);
-        boolean dumps = volume != null && volume.getJob().getDumpsCount() > 0;
-        await(state -> BackupRunner.hasEnded(state, name, id), dumps ? dumpPatience : Duration.ofNanos(Long.MAX_VALUE));
     }
 
     /** Waits for a condition, and then collects the results of the jobs that have ended. */

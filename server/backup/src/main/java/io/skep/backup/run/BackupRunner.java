@@ -1,14 +1,14 @@
 package io.skep.backup.run;
 
+import io.skep.backup.app.AppSaver;
+import io.skep.backup.app.AppSnapshots;
 import io.skep.backup.content.BackupWarnings;
 import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.file.StateBackup;
-import io.skep.backup.file.age.AgeFile;
-import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.restic.OwnerEncryption;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
-import io.skep.certs.PrivateFiles;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.backup.VolumeJobs;
@@ -17,11 +17,11 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DumpFailure;
 import io.skep.control.model.Lookups;
-import io.skep.linux.AtomicFiles;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.StackFileTree;
+import io.skep.wire.AppBackup;
 import io.skep.wire.BackupOutcome;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
@@ -41,7 +41,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -61,9 +60,6 @@ public final class BackupRunner {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupRunner.class);
     private static final Duration READ_PERIOD = Duration.ofSeconds(10);
-
-    /** Static, because the whole process shares one staging directory. */
-    private static final ReentrantLock STAGING = new ReentrantLock();
 
     private final BackupCluster cluster;
     private final ResticDirectories directories;
@@ -169,18 +165,14 @@ public final class BackupRunner {
     Result runHere(String kind, ClusterState state) throws InterruptedException {
         BackupSettings settings = settings(state);
         String clusterId = Lookups.requireCluster(state).getId();
+        UpdateBackups.StepResult.Builder step =
+                UpdateBackups.StepResult.newBuilder().setStep(kind);
         Result result;
         try (Restic restic = new Restic(settings.getRepository(), directories)) {
             String snapshot = switch (kind) {
                 case ResticSnapshot.REGISTRY -> backUpRegistry(restic, state, clusterId);
                 case ResticSnapshot.FILES -> backUpFiles(restic, state, clusterId);
-                case ResticSnapshot.STATE ->
-                    restic.backUp(
-                                    STATE_FILE,
-                                    encrypt(state, settings),
-                                    clusterId,
-                                    restic.asLatest(ResticSnapshot.STATE))
-                            .snapshot();
+                case ResticSnapshot.STATE -> backUpState(restic, state, step);
                 case BackupStatus.CHECK -> RepositoryCheck.run(restic, state);
                 default -> {
                     removeOld(restic, clusterId, settings);
@@ -191,28 +183,36 @@ public final class BackupRunner {
         } catch (IOException e) {
             result = new Result(kind, "", String.valueOf(e.getMessage()));
         }
-        UpdateBackups.Builder record = UpdateBackups.newBuilder();
-        record.getStepResultBuilder().setStep(kind).setError(result.error());
-        var _ = cluster.execute(record);
+        var _ = cluster.execute(UpdateBackups.newBuilder().setStepResult(step.setError(result.error())));
         return logged(result);
     }
 
-    /** The work factor is that of restic's own key file, 32 MiB, unless the daemon has the smallest heap. */
-    private byte[] encrypt(ClusterState state, BackupSettings settings) throws IOException {
-        int workFactor = Runtime.getRuntime().maxMemory() > 100 << 20 ? 15 : 14;
-        return AgeFile.encrypt(
-                withOutcomes(cluster.backUp(state)).encode(),
-                List.of(new AgePassphrase(settings.getPassword(), workFactor)));
+    /** First saves the images and files that the state's apps need, and adds their records to the step's result. */
+    private String backUpState(Restic restic, ClusterState state, UpdateBackups.StepResult.Builder step)
+            throws IOException, InterruptedException {
+        List<ResticSnapshot> existing = restic.snapshots();
+        List<AppBackup> apps = directories.withStaging(
+                staging -> new AppSaver(state, cluster.nodes(), restic, existing, staging).run());
+        step.addAllApps(apps);
+        return restic.backUp(
+                        STATE_FILE,
+                        OwnerEncryption.encrypt(
+                                withOutcomes(cluster.backUp(state), apps).encode(), settings(state)),
+                        Lookups.requireCluster(state).getId(),
+                        Restic.asLatest(ResticSnapshot.STATE, existing) + AppSnapshots.keepTags(apps))
+                .snapshot();
     }
 
     /**
      * Adds the results of this run so far, and the success of the backup itself, which holds if it is ever restored.
      * The state was read before these steps.
      */
-    private StateBackup withOutcomes(StateBackup backup) {
+    private StateBackup withOutcomes(StateBackup backup, List<AppBackup> apps) {
         ClusterBackups latest = Lookups.requireCluster(cluster.localState()).getBackups();
         Cluster.Builder saved = backup.cluster().toBuilder();
         saved.getBackupsBuilder()
+                .clearApps()
+                .addAllApps(apps)
                 .putAllSteps(latest.getStepsMap())
                 .putSteps(
                         ResticSnapshot.STATE,
@@ -227,7 +227,7 @@ public final class BackupRunner {
 
     private String backUpRegistry(Restic restic, ClusterState state, String clusterId)
             throws IOException, InterruptedException {
-        return withStaging(staging -> {
+        return directories.withStaging(staging -> {
             Path layout = staging.resolve(ResticSnapshot.REGISTRY);
             cluster.exportRegistry(state, layout);
             // The blobs are new hard links each time, which changes their ctime.
@@ -247,7 +247,7 @@ public final class BackupRunner {
      */
     private String backUpFiles(Restic restic, ClusterState state, String clusterId)
             throws IOException, InterruptedException {
-        return withStaging(staging -> {
+        return directories.withStaging(staging -> {
             Path trees = staging.resolve(ResticSnapshot.FILES);
             List<StackFileTree> lost = cluster.exportFileTrees(state, trees).stream()
                     .filter(StackFileTree.required(state)::contains)
@@ -285,14 +285,15 @@ public final class BackupRunner {
         }
     }
 
-    /** Lists this cluster's snapshots that can be restored, oldest first. */
+    /** Lists this cluster's snapshots that can be restored on their own, oldest first. */
     public List<ResticSnapshot> snapshots() throws IOException, InterruptedException {
         ClusterState state = cluster.read();
         String clusterId = Lookups.requireCluster(state).getId();
         try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
             return restic.snapshots().stream()
-                    .filter(each ->
-                            each.clusterId().equals(clusterId) && !each.tag().equals(ResticSnapshot.PARTIAL))
+                    .filter(each -> each.clusterId().equals(clusterId)
+                            && !each.tag().equals(ResticSnapshot.PARTIAL)
+                            && !AppSnapshots.includes(each))
                     .toList();
         }
     }
@@ -369,7 +370,8 @@ public final class BackupRunner {
     public List<String> restoreRegistry(ResticSnapshot snapshot) throws IOException, InterruptedException {
         ClusterState state = cluster.read();
         try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
-            return withStaging(staging -> cluster.importRegistry(state, restic.restore(snapshot.id(), staging)));
+            return directories.withStaging(
+                    staging -> cluster.importRegistry(state, restic.restore(snapshot.id(), staging)));
         }
     }
 
@@ -377,26 +379,8 @@ public final class BackupRunner {
     public List<StackFileTree> restoreFiles(ResticSnapshot snapshot) throws IOException, InterruptedException {
         ClusterState state = cluster.read();
         try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
-            return withStaging(staging -> cluster.importFileTrees(state, restic.restore(snapshot.id(), staging)));
-        }
-    }
-
-    private interface StagingUser<T> {
-        T use(Path directory) throws IOException, InterruptedException;
-    }
-
-    private <T> T withStaging(StagingUser<T> user) throws IOException, InterruptedException {
-        STAGING.lockInterruptibly();
-        try {
-            AtomicFiles.deleteTree(directories.staging());
-            PrivateFiles.createDirectory(directories.staging());
-            try {
-                return user.use(directories.staging());
-            } finally {
-                AtomicFiles.deleteTree(directories.staging());
-            }
-        } finally {
-            STAGING.unlock();
+            return directories.withStaging(
+                    staging -> cluster.importFileTrees(state, restic.restore(snapshot.id(), staging)));
         }
     }
 

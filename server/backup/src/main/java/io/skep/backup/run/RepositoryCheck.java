@@ -1,14 +1,17 @@
 package io.skep.backup.run;
 
+import io.skep.backup.app.AppSnapshots;
 import io.skep.backup.file.StateBackup;
-import io.skep.backup.file.age.AgeFile;
-import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.restic.OwnerEncryption;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticException;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
+import io.skep.wire.AppBackup;
 import io.skep.wire.BackupOutcome;
+import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.VolumeRecord;
 import java.io.ByteArrayInputStream;
@@ -46,7 +49,7 @@ public final class RepositoryCheck {
             throw new IOException(
                     e.getMessage() + "; for the details run \"restic check --read-data\" on the repository", e);
         }
-        requireVolumes(state, own);
+        requireSnapshots(state, own);
         ResticSnapshot newest = own.reversed().stream()
                 .filter(each -> each.tag().equals(ResticSnapshot.STATE))
                 .findFirst()
@@ -55,7 +58,7 @@ public final class RepositoryCheck {
         try {
             open(
                     restic.dump(newest.id(), BackupRunner.STATE_FILE, BackupRunner.STATE_FILE_BYTES_MAX),
-                    cluster.getBackups().getSettings().getPassword());
+                    cluster.getBackups().getSettings());
         } catch (IOException e) {
             throw new IOException(
                     "the cluster state in snapshot " + newest.shortId() + " does not open: " + e.getMessage(), e);
@@ -63,7 +66,7 @@ public final class RepositoryCheck {
         return newest.shortId();
     }
 
-    private static void requireVolumes(ClusterState state, List<ResticSnapshot> snapshots) throws IOException {
+    private static void requireSnapshots(ClusterState state, List<ResticSnapshot> snapshots) throws IOException {
         Set<String> tags = snapshots.stream().map(ResticSnapshot::tag).collect(Collectors.toSet());
         for (VolumeRecord volume : state.volumes().values()) {
             if (volume.hasLastBackup() && !tags.contains(ResticSnapshot.volumeTag(volume.getName()))) {
@@ -71,11 +74,16 @@ public final class RepositoryCheck {
                         + " snapshot of it; check that all nodes reach the same one, and run \"skep backup run\"");
             }
         }
+        for (AppBackup app : Lookups.requireCluster(state).getBackups().getAppsList()) {
+            if (!AppSnapshots.tags(app).allMatch(tags::contains)) {
+                throw new IOException("the repository has lost an image or the files of "
+                        + StackUpdates.title(app.getName()) + "; run \"skep backup run\"");
+            }
+        }
     }
 
-    private static void open(byte[] file, String password) throws IOException {
-        byte[] content =
-                new AgeFile(file).decrypt(List.of(new AgePassphrase(password, AgePassphrase.WORK_FACTOR_DEFAULT)));
+    private static void open(byte[] file, BackupSettings settings) throws IOException {
+        byte[] content = OwnerEncryption.decrypt(file, settings);
         if (content == null) {
             throw new IOException("it has an earlier password; run \"skep backup run\"");
         }

@@ -1,7 +1,9 @@
 package io.skep.backup.run;
 
+import io.skep.backup.app.AppSnapshots;
 import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.wire.BackupSettings;
 import java.time.DayOfWeek;
@@ -41,6 +43,10 @@ final class Retention {
                     .filter(each -> series.kept().contains(each.shortId()))
                     .forEach(kept::add);
         }
+        AppSnapshots.unusedImages(
+                        snapshots.stream().filter(kept::contains).toList(),
+                        Lookups.requireCluster(state).getBackups().getAppsList())
+                .forEach(kept::remove);
         return snapshots.stream().filter(each -> !kept.contains(each)).toList();
     }
 

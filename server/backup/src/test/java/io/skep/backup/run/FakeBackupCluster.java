@@ -1,5 +1,6 @@
 package io.skep.backup.run;
 
+import io.skep.backup.app.AppNodes;
 import io.skep.backup.file.StateBackup;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.Activity;
@@ -141,5 +142,10 @@ final class FakeBackupCluster implements BackupCluster {
     @Override
     public List<StackFileTree> importFileTrees(ClusterState read, Path directory) {
         throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public AppNodes nodes() {
+        return new FakeAppNodes();
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.restic.SnapshotFacts;
 import io.skep.backup.state.BackupFixtures;
+import io.skep.wire.BackupOrigin;
 import io.skep.wire.BackupSettings;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,5 +60,25 @@ final class RetentionTest {
             backUp("state", "", day);
         }
         assertThat(kept()).containsExactly(6L, 7L, 8L, 9L);
+    }
+
+    @Test
+    void anImageStaysWhileAStateNeedsItOrItsRunIsUnfinished() {
+        backUp("app-image=old", "", 0);
+        repository.add(new ResticSnapshot(
+                "s",
+                Instant.EPOCH,
+                "c",
+                "state",
+                "",
+                ++count,
+                0,
+                new SnapshotFacts(null, "", List.of("old"), false, BackupOrigin.getDefaultInstance())));
+        backUp("state", "", 1);
+        backUp("app-image=new", "", 2);
+        assertThat(kept()).containsExactly(1L, 2L, 3L, 4L);
+
+        backUp("state", "", 2);
+        assertThat(kept()).containsExactly(3L, 5L);
     }
 }

@@ -2,8 +2,12 @@ package io.skep.e2e.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.FailureDiagnostics;
+import io.skep.e2e.lab.Shell;
 import java.io.IOException;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -52,6 +56,75 @@ final class ComposeServerTest {
             server.type(ComposeServer.LEAVE);
             server.assertOnDocker();
             server.assertComposeOwnsTheProjects();
+        }
+    }
+
+    @Test
+    void anAdoptedServerComesBackOnAnEmptyHost() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvb")) {
+            server.startLightApps("28");
+            server.installClient();
+            server.type("""
+        mkdir apps/front; cd apps/front
+        echo welcome >index.html
+        echo PORT=8020 >.env
+        cat >compose.yaml <<'END'
+        services:
+          web:
+            image: base:1
+            command: httpd -f -h /www
+            stop_signal: SIGKILL
+            ports: ["$PORT:80"]
+            volumes: ["./index.html:/www/index.html:ro"]
+        END
+        docker compose up -d
+        docker exec photos-web-1 rm /data/video""");
+            server.type(ComposeServer.ADOPT);
+            String files =
+                    "cd ~pi/apps; stat -c '%n %U %a' . */compose.yaml front/{,.env,index.html}; cat */compose.yaml";
+            String before = server.host.shell(files).expect();
+            String repository = "export RESTIC_PASSWORD=password; skep backup %s --repository $PWD/repository ";
+            String backUp = "; skep backup run; skep backup apps || [ $? = 1 ]";
+            assertThat(server.host
+                            .shell(repository.formatted("configure") + backUp)
+                            .expect())
+                    .containsPattern("photos +yes +yes +0 ")
+                    .containsPattern("notes +yes +yes +1 ")
+                    .containsPattern("front +yes ")
+                    .containsPattern("counter +no ");
+            Map<Integer, String> rows = Map.of(
+                    8002,
+                    server.app("notes").get("rows"),
+                    8003,
+                    server.app("photos").get("rows"),
+                    8004,
+                    server.app("wiki").get("rows"));
+            assertThat(server.host.shell("systemctl stop mirror" + backUp).expect())
+                    .containsPattern("photos +yes +yes +1 ");
+            server.host.machine().powerOff();
+
+            DebianHost fresh = server.lab.addBare(2).getFirst();
+            Shell.run(
+                            "cp",
+                            "-r",
+                            server.host.directory() + "/repository",
+                            server.host.directory() + "/release",
+                            fresh.directory().toString())
+                    .expect();
+            fresh.shell("dpkg --install release/skep-$(dpkg --print-architecture).deb")
+                    .expect();
+            assertThat(fresh.shell(repository.formatted("restore") + "--volumes --replace srvb1=srvb2 --advertise-addr "
+                                    + fresh.address() + " 2>&1")
+                            .expect())
+                    .doesNotContain("WARNING");
+
+            String fetch = "curl -fsS --noproxy '*' --max-time 5 127.0.0.1:";
+            Await.untilPrints(() -> fresh.shell(fetch + 8020), "welcome");
+            Await.untilPrints(() -> fresh.shell(fetch + "8002/cgi-bin/about"), "built none");
+            Await.untilPrints(() -> fresh.shell(fetch + "8004/cgi-bin/about"), "2 shell");
+            rows.forEach(
+                    (port, written) -> Await.untilPrints(() -> fresh.shell(fetch + port + "/cgi-bin/rows"), written));
+            assertThat(fresh.shell(files).expect()).isEqualTo(before);
         }
     }
 }

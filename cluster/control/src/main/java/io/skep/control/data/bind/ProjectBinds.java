@@ -38,7 +38,7 @@ public final class ProjectBinds {
     private record Used(String directory, String nodeId, Mount mount, boolean managed, boolean backedUp) {}
 
     /** Returns the binds of a spec that are paths of its project. */
-    static List<Mount> of(TaskSpec spec, Annotations service) {
+    public static List<Mount> of(TaskSpec spec, Annotations service) {
         return spec.getContainer().getMountsList().stream()
                 .filter(mount -> isOnHost(mount)
                         && !MountLabels.projectDirectory(service.getLabelsMap(), mount.getTarget())

@@ -160,7 +160,7 @@ public final class BackupLabels {
         return job;
     }
 
-    List<Service> writersOf(VolumeRecord volume) {
+    public List<Service> writersOf(VolumeRecord volume) {
         return writers.getOrDefault(volume.getName(), List.of());
     }
 }

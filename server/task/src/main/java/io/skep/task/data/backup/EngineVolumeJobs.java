@@ -13,8 +13,7 @@ import io.skep.task.data.worker.VolumeWorker;
 import io.skep.wire.VolumeOperation;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +28,7 @@ public final class EngineVolumeJobs {
     private final ResticDirectories directories;
     private final BackupPauses pauses;
 
-    /** Serializes uploads: backups with slow dump commands overlap, and a small host has memory for only one restic. */
-    private final Lock uploads = new ReentrantLock(true);
+    private final BackupTurns turns = new BackupTurns(Duration.ofSeconds(30));
 
     /** Also unpauses the containers that a killed daemon left paused, without waiting for a manager. */
     public EngineVolumeJobs(
@@ -70,6 +68,6 @@ public final class EngineVolumeJobs {
                 () -> storages.of(operation.getVolumes(0), operation.getJob().getLabelsMap());
         return operation.getJob().getJob().getRestore()
                 ? new SnapshotRestorer(storage)
-                : new VolumeSaver(containers, volumes, execs, storage, pauses, uploads);
+                : new VolumeSaver(containers, volumes, execs, storage, pauses, turns);
     }
 }

@@ -17,7 +17,6 @@ import io.skep.engine.copy.IdleTree;
 import io.skep.engine.copy.OwnDirectories;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.DiskSync;
-import io.skep.linux.MemoryTurns;
 import io.skep.task.data.path.HostPathCheck;
 import io.skep.task.data.storage.DataStorage;
 import io.skep.task.data.worker.BackupPauses;
@@ -39,11 +38,11 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.locks.Lock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +52,9 @@ import org.slf4j.LoggerFactory;
  * Backs up a volume or a bind source of this node. A first pass uploads the data while its writers run, so that the
  * final pass, for which they are paused or stopped, reads only the files that have changed since. That pass still
  * visits every file, so it is omitted if there are many and none has changed.
+ *
+ * <p>The backups of a group all pause their writers before any makes its final pass, so their snapshots are of one
+ * moment.
  */
 final class VolumeSaver implements VolumeJobWorker.Job {
     private static final String SERVICE_LABEL = "com.docker.swarm.service.id";
@@ -64,13 +66,20 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     /** With fewer files, the final pass is as quick as tagging the first, which locks the repository. */
     private static final int MANY_FILES = 10_000;
 
+    /** A volume with more files would prolong its group's pause by more than about six seconds. */
+    private static final int GROUP_FILES_MAX = 100_000;
+
+    /** How long paused containers wait for the final passes of other volumes. */
+    private static final Duration GROUP_WAIT_MAX = Duration.ofSeconds(30);
+
     private final DataWriters writers;
     private final Supplier<Volumes> volumes;
     private final Supplier<Execs> execs;
     private final Supplier<DataStorage> source;
     private final BackupPauses pauses;
-    private final Lock uploads;
+    private final BackupTurns turns;
     private @Nullable BackupVerdict verdict;
+    private String moment = "";
 
     VolumeSaver(
             Supplier<Containers> containers,
@@ -78,8 +87,8 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             Supplier<Execs> execs,
             Supplier<DataStorage> source,
             BackupPauses pauses,
-            Lock uploads) {
-        this.uploads = uploads;
+            BackupTurns turns) {
+        this.turns = turns;
         this.source = source;
         this.writers = new DataWriters(containers);
         this.volumes = volumes;
@@ -101,9 +110,8 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             }
         }
         DumpRun dumps = commands.isEmpty() ? null : new DumpRun(String.join("\n", commands), start, Instant.now());
-        uploads.lockInterruptibly();
         // One turn for all passes, so that paused or stopped tasks never wait for one.
-        try (var _ = MemoryTurns.HOST.take(Restic.TRANSFER_TIMEOUT)) {
+        try (BackupTurns.Turn turn = turns.take(order.getJob().getGroup())) {
             // The disk may have gone during the dump or the wait.
             HostPathCheck.require(claim);
             List<ResticSnapshot> existing = restic.snapshots();
@@ -121,15 +129,13 @@ final class VolumeSaver implements VolumeJobWorker.Job {
                     order.getJob().getOrigin(),
                     dumps,
                     commands.size() < order.getJob().getDumpsCount());
-            Judged saved = upload(order, claim, data, restic, tasks, judge, tags);
+            Judged saved = upload(order, claim, data, restic, tasks, turn, judge, tags);
             // Stopped tasks change nothing, and must not wait for another count.
             if (order.getJob().getMode() != VolumeJob.Mode.STOP) {
                 saved = confirm(saved, data, restic, judge, tags);
             }
-            verdict = judge.verdict(saved.facts());
+            verdict = judge.verdict(saved.facts()).toBuilder().setMoment(moment).build();
             return saved.snapshot();
-        } finally {
-            uploads.unlock();
         }
     }
 
@@ -165,6 +171,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             Path data,
             Restic restic,
             VolumeJobWorker.TaskStopper tasks,
+            BackupTurns.Turn turn,
             BackupJudge judge,
             String identity)
             throws IOException, InterruptedException {
@@ -197,13 +204,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             if (mode == VolumeJob.Mode.STOP) {
                 tasks.stop();
             }
-            if (first.complete() && idle != null && idle.files() >= MANY_FILES && idle.isUnchanged()) {
-                Optional<String> tagged = restic.retag(first.snapshot(), tags);
-                if (tagged.isPresent()) {
-                    return new Judged(tagged.get(), facts);
-                }
-            }
-            String snapshot = finish(order, claim, restic, left -> {
+            Pass pass = left -> {
                 markChangedFiles(data, start.minus(TIMESTAMP_MARGIN));
                 return restic.backUp(
                         data,
@@ -211,9 +212,55 @@ final class VolumeSaver implements VolumeJobWorker.Job {
                         tags,
                         left.get(),
                         Restic.excluding(omitted, "--parent", first.snapshot()));
-            });
-            return new Judged(snapshot, facts);
+            };
+            if (!turn.moment().isEmpty()) {
+                Optional<String> together = finishWithGroup(order, claim, restic, turn, facts, pass);
+                if (together.isPresent()) {
+                    moment = turn.moment();
+                    return new Judged(together.get(), facts);
+                }
+            }
+            if (first.complete() && idle != null && idle.files() >= MANY_FILES && idle.isUnchanged()) {
+                Optional<String> tagged = restic.retag(first.snapshot(), tags);
+                if (tagged.isPresent()) {
+                    // It has not changed since before its group's pause.
+                    moment = turn.moment();
+                    return new Judged(tagged.get(), facts);
+                }
+            }
+            return new Judged(finish(order, claim, restic, pass), facts);
         }
+    }
+
+    /** Returns nothing if the volume has to finish alone, which it then may. */
+    private Optional<String> finishWithGroup(
+            VolumeJobOrder order,
+            VolumeClaim claim,
+            Restic restic,
+            BackupTurns.Turn turn,
+            SnapshotFacts facts,
+            Pass pass)
+            throws IOException, InterruptedException {
+        turn.meet(BackupTurns.Stage.UPLOADED, false);
+        SnapshotFacts.Size size = facts.size();
+        if (size != null && size.files() > GROUP_FILES_MAX) {
+            turn.meet(BackupTurns.Stage.PAUSED, false);
+            turn.resume();
+            return Optional.empty();
+        }
+        Duration limit = Duration.ofSeconds(order.getDowntimeLimitSeconds());
+        Duration patience = Collections.min(List.of(GROUP_WAIT_MAX, limit.dividedBy(4)));
+        Restic.Saved saved = finalPass(claim, limit, left -> {
+            turn.meet(BackupTurns.Stage.PAUSED, true);
+            return turn.resumeWithin(patience) ? pass.run(left) : new Restic.Saved("", false);
+        });
+        // Whatever is left to do comes after the passes for which containers are paused.
+        turn.meet(BackupTurns.Stage.PAUSED, false);
+        turn.resume();
+        if (!saved.complete() && !saved.snapshot().isEmpty()) {
+            restic.forget(List.of(saved.snapshot()));
+        }
+        return saved.complete() ? Optional.of(saved.snapshot()) : Optional.empty();
     }
 
     private @Nullable IdleTree observe(Path data, Instant synced) {

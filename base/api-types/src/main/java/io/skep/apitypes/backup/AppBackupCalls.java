@@ -1,0 +1,71 @@
+package io.skep.apitypes.backup;
+
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+import java.util.List;
+
+/** The managers' requests for the images and files that a backup of an app needs. */
+public final class AppBackupCalls {
+    /** Describes an image, and asks its registry. Responds with 404 if the node lacks it. */
+    public static final ApiRoute<None, ImageQuestion, ImageAnswer> FIND_IMAGE = ApiRoute.of(
+                    "POST", "/skep/local-backup/find-image")
+            .takes(ImageQuestion.class)
+            .returns(ImageAnswer.class);
+
+    /** Returns an archive of one version of an image. */
+    public static final ApiRoute<ImageVersion, None, None> EXPORT_IMAGE = ApiRoute.of("GET", "/skep/local-backup/image")
+            .withQuery(ImageVersion.class)
+            .returnsBytes("application/x-tar");
+
+    /** Returns paths of the host, as the message SavedPaths. */
+    public static final ApiRoute<None, Selection, None> SAVE_PATHS = ApiRoute.of("POST", "/skep/local-backup/save")
+            .takes(Selection.class)
+            .returnsBytes("application/octet-stream");
+
+    /** Creates the paths of such a message that the host lacks. */
+    public static final ApiRoute<None, None, RestoredParts> RESTORE_PATHS = ApiRoute.of(
+                    "POST", "/skep/local-backup/restore")
+            .takesBytes("application/octet-stream")
+            .returns(RestoredParts.class);
+
+    /**
+     * The image to look up.
+     *
+     * @param reference as in a service's spec
+     * @param registryAuth that service's login
+     */
+    public record ImageQuestion(String reference, String registryAuth) {
+        /** Omits the login. */
+        @Override
+        public String toString() {
+            return reference;
+        }
+    }
+
+    /**
+     * What a node knows about an image.
+     *
+     * @param digest of its index or manifest
+     * @param pullable whether its registry has confirmed that it has the image
+     * @param tagged whether the reference's tag stands for it too
+     */
+    public record ImageAnswer(String digest, boolean pullable, boolean tagged) {}
+
+    /**
+     * One version of an image.
+     *
+     * @param reference as in a service's spec
+     * @param digest of its index or manifest
+     */
+    public record ImageVersion(String reference, String digest) {}
+
+    /**
+     * The paths to save.
+     *
+     * @param paths absolute, the most important first
+     * @param excluded the paths that hold data, which has backups of its own
+     */
+    public record Selection(List<String> paths, List<String> excluded) {}
+
+    private AppBackupCalls() {}
+}

@@ -1,0 +1,64 @@
+package io.skep.api.backup;
+
+import io.skep.api.backend.EngineProvider;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.JsonOut;
+import io.skep.api.http.Reply;
+import io.skep.api.http.ResponseOutputStream;
+import io.skep.api.http.Router;
+import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.common.image.UpdatedImages;
+import io.skep.image.SpareImages;
+import io.skep.wire.SavedPaths;
+import java.io.OutputStream;
+import java.util.Map;
+
+/** Serves the managers' requests for the images and files of this node's apps. */
+public final class LocalAppBackupEndpoints {
+    private final EngineProvider engineProvider;
+
+    public LocalAppBackupEndpoints(EngineProvider engineProvider) {
+        this.engineProvider = engineProvider;
+    }
+
+    public void addTo(Router router) {
+        router.add(AppBackupCalls.FIND_IMAGE, call -> findImage(call.bodyFromNode()));
+        router.add(AppBackupCalls.EXPORT_IMAGE, Router.InputMode.WHOLE, call -> exportImage(call.query()));
+        router.add(
+                AppBackupCalls.SAVE_PATHS,
+                Router.InputMode.WHOLE,
+                call -> new Reply.Buffered(
+                        200,
+                        "application/octet-stream",
+                        PathSaver.save(call.bodyFromNode()).toByteString(),
+                        Map.of()));
+        router.add(
+                AppBackupCalls.RESTORE_PATHS,
+                Router.InputMode.STREAMED,
+                call -> Reply.json(JsonOut.of(
+                        PathRestorer.restore(SavedPaths.parseFrom(call.raw().input())))));
+    }
+
+    private AppBackupCalls.ImageAnswer findImage(AppBackupCalls.ImageQuestion question) throws InterruptedException {
+        SpareImages images = engineProvider.engine().images().spares();
+        String reference = question.reference();
+        String digest = images.find(reference)
+                .orElseThrow(() -> new ApiException(404, "No such image: " + reference))
+                .digest();
+        return new AppBackupCalls.ImageAnswer(
+                digest,
+                images.check(reference, question.registryAuth()) == SpareImages.Source.PULLABLE,
+                images.find(UpdatedImages.withoutDigest(reference))
+                        .filter(tagged -> tagged.digest().equals(digest))
+                        .isPresent());
+    }
+
+    private Reply exportImage(AppBackupCalls.ImageVersion version) {
+        SpareImages images = engineProvider.engine().images().spares();
+        return new Reply.Streamed(200, "application/x-tar", out -> {
+            try (OutputStream pieces = ResponseOutputStream.buffered(out)) {
+                images.export(version.reference(), version.digest(), pieces);
+            }
+        });
+    }
+}

@@ -1,0 +1,170 @@
+package io.skep.api.backup;
+
+import com.google.protobuf.ByteString;
+import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.backup.app.AppSnapshots;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.volume.MountLabels;
+import io.skep.engine.file.ConfinedRoot;
+import io.skep.engine.file.TreeArchive;
+import io.skep.linux.FileNames;
+import io.skep.linux.LinuxFiles;
+import io.skep.wire.SavedPaths;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Reads the files of a project directory for a backup. A symbolic link is saved as a link, and its target under its own
+ * path. So a restore puts nothing where it has not been, whatever links a container has made.
+ */
+final class PathSaver {
+    private static final int LINKS_MAX = 8;
+
+    private final Set<Path> excluded = new HashSet<>();
+    private final Map<Path, SavedPaths.Entry> entries = new TreeMap<>();
+    private long bytes;
+
+    private PathSaver() {}
+
+    static SavedPaths save(AppBackupCalls.Selection selection) {
+        PathSaver saver = new PathSaver();
+        selection.excluded().forEach(path -> saver.exclude(FileNames.path(path)));
+        SavedPaths.Builder result = SavedPaths.newBuilder();
+        for (String path : selection.paths()) {
+            Set<Path> before = Set.copyOf(saver.entries.keySet());
+            long bytesBefore = saver.bytes;
+            try {
+                if (Files.notExists(FileNames.path(path))) {
+                    result.addAbsent(path);
+                } else {
+                    saver.add(saver.resolve(FileNames.path(path), 0));
+                }
+            } catch (IOException | InvalidPathException e) {
+                saver.entries.keySet().retainAll(before);
+                saver.bytes = bytesBefore;
+                result.putFailures(path, String.valueOf(e.getMessage()));
+            }
+        }
+        return result.addAllEntries(saver.entries.values()).build();
+    }
+
+    private void exclude(Path path) {
+        try {
+            excluded.add(path.toRealPath());
+        } catch (IOException _) {
+            excluded.add(path);
+        }
+    }
+
+    /** Returns the real path, and saves the links that lead there. */
+    private Path resolve(Path path, int links) throws IOException {
+        Path real = Path.of("/");
+        for (Path name : path) {
+            real = real.resolve(name).normalize();
+            if (Files.isSymbolicLink(real)) {
+                if (links == LINKS_MAX) {
+                    throw new IOException("it has too many levels of symbolic links");
+                }
+                add(real);
+                real = resolve(real.resolveSibling(Files.readSymbolicLink(real)), links + 1);
+            }
+        }
+        return real;
+    }
+
+    private void add(Path path) throws IOException {
+        if (entries.containsKey(path) || excluded.stream().anyMatch(path::startsWith)) {
+            return;
+        }
+        requireOfApp(path);
+        if (excluded.stream().noneMatch(data -> data.startsWith(path))) {
+            SavedPaths.Entry entry = read(path);
+            entries.put(path, entry);
+            bytes += entry.getSerializedSize();
+            return;
+        }
+        try (DirectoryStream<Path> children = Files.newDirectoryStream(path)) {
+            for (Path child : children) {
+                add(child);
+            }
+        }
+    }
+
+    static void requireOfApp(Path path) throws IOException {
+        if (!path.isAbsolute() || !path.equals(path.normalize()) || MountLabels.isSystemPath(path.toString())) {
+            throw new IOException("it belongs to the operating system");
+        }
+    }
+
+    /** Opens a path's directory, which then cannot be swapped for a link. */
+    static ConfinedRoot.Entry open(Path path) throws IOException {
+        Path parent = Objects.requireNonNull(path.getParent());
+        var place = new ConfinedRoot.Entry(
+                LinuxFiles.open(parent, LinuxFiles.O_PATH | LinuxFiles.O_DIRECTORY),
+                FileNames.decode(Objects.requireNonNull(path.getFileName())));
+        try {
+            if (!Files.readSymbolicLink(ConfinedRoot.path(place.directoryFd())).equals(parent)) {
+                throw new IOException(
+                        parent + " has become a symbolic link; replace it with a directory or a bind mount");
+            }
+            return place;
+        } catch (IOException e) {
+            place.close();
+            throw e;
+        }
+    }
+
+    private static IOException tooLarge() {
+        return new IOException(
+                "a project's files may have " + ByteSizes.format(AppSnapshots.FILES_BYTES_MAX) + " in all");
+    }
+
+    /** The archive would first sort all names of a library's directory in memory. */
+    private static void requireFewFiles(Path path) throws IOException {
+        try (Stream<Path> files = Files.walk(path)) {
+            if (files.skip(AppSnapshots.FILES_BYTES_MAX / TreeArchive.BLOCK_BYTES)
+                    .findAny()
+                    .isPresent()) {
+                throw tooLarge();
+            }
+        } catch (UncheckedIOException e) {
+            throw new IOException("failed to read it: " + e.getMessage(), e);
+        }
+    }
+
+    private SavedPaths.Entry read(Path path) throws IOException {
+        requireFewFiles(path);
+        SavedPaths.Entry.Builder entry = SavedPaths.Entry.newBuilder().setPath(path.toString());
+        for (int depth = 1; depth < path.getNameCount(); depth++) {
+            TreeArchive.Status status = TreeArchive.Status.of(Path.of("/").resolve(path.subpath(0, depth)));
+            entry.addParentsBuilder()
+                    .setUid((int) status.uid())
+                    .setGid((int) status.gid())
+                    .setMode(status.mode() & 07777);
+        }
+        ByteString.Output tar = ByteString.newOutput();
+        try (ConfinedRoot.Entry place = open(path)) {
+            TreeArchive.write(place, place.name(), _ -> true, new FilterOutputStream(tar) {
+                @Override
+                public void write(byte[] piece, int offset, int length) throws IOException {
+                    if (bytes + tar.size() + length > AppSnapshots.FILES_BYTES_MAX) {
+                        throw tooLarge();
+                    }
+                    tar.write(piece, offset, length);
+                }
+            });
+        }
+        return entry.setTar(tar.toByteString()).build();
+    }
+}

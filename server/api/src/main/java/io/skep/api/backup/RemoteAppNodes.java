@@ -1,0 +1,119 @@
+package io.skep.api.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.skep.api.backend.NodeRequests;
+import io.skep.api.backend.ParallelCalls;
+import io.skep.api.http.JsonOut;
+import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.apitypes.backup.RestoredParts;
+import io.skep.backup.app.AppNodes;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.ByteSizes;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.AppBackup;
+import io.skep.wire.Node;
+import io.skep.wire.SavedPaths;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Fetches images and files from the nodes, over their connections to the managers. */
+final class RemoteAppNodes implements AppNodes {
+    private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration EXPORT_TIMEOUT = Duration.ofHours(2);
+
+    /** The staging directory shares its disk with the Raft log and the volumes. */
+    private static final long FREE_BYTES_MIN = 512 << 20;
+
+    private final ClusterAccess cluster;
+
+    RemoteAppNodes(ClusterAccess cluster) {
+        this.cluster = cluster;
+    }
+
+    @Override
+    public Map<AppNodes.Lookup, AppBackupCalls.ImageAnswer> findImages(List<AppNodes.Lookup> lookups)
+            throws InterruptedException {
+        Map<AppNodes.Lookup, AppBackupCalls.ImageAnswer> answers = new HashMap<>();
+        ParallelCalls.each(
+                        lookups,
+                        lookup -> NodeRequests.call(
+                                cluster,
+                                lookup.node(),
+                                AppBackupCalls.FIND_IMAGE.at().withBody(lookup.question())),
+                        ANSWER_TIMEOUT)
+                .forEach(outcome -> outcome.value().ifPresent(answer -> answers.put(outcome.target(), answer)));
+        return answers;
+    }
+
+    @Override
+    public void exportImage(Node node, AppBackup.Image image, Path file) throws IOException, InterruptedException {
+        var call = AppBackupCalls.EXPORT_IMAGE
+                .at()
+                .withQuery(new AppBackupCalls.ImageVersion(image.getReference(), image.getDigest()));
+        try (OutputStream out = Files.newOutputStream(file)) {
+            FileStore disk = Files.getFileStore(file);
+            var _ = within(EXPORT_TIMEOUT, node, () -> {
+                NodeRequests.download(cluster, node, call, piece -> {
+                    if (disk.getUsableSpace() < FREE_BYTES_MIN) {
+                        throw new IOException("the manager's disk needs room for the image and "
+                                + ByteSizes.format(FREE_BYTES_MIN) + " more");
+                    }
+                    piece.writeTo(out);
+                });
+                return file;
+            });
+        }
+    }
+
+    @Override
+    public SavedPaths savePaths(Node node, AppBackupCalls.Selection selection)
+            throws IOException, InterruptedException {
+        ByteString request = ByteString.copyFrom(JsonOut.of(selection));
+        return SavedPaths.parseFrom(within(
+                ANSWER_TIMEOUT, node, () -> NodeRequests.send(cluster, node, AppBackupCalls.SAVE_PATHS.at(), request)));
+    }
+
+    RestoredParts restorePaths(Node node, byte[] saved) throws IOException, InterruptedException {
+        ByteString response = within(
+                ANSWER_TIMEOUT,
+                node,
+                () -> NodeRequests.send(
+                        cluster, node, AppBackupCalls.RESTORE_PATHS.at(), UnsafeByteOperations.unsafeWrap(saved)));
+        return AppBackupCalls.RESTORE_PATHS.response().read(JsonView.read(response.toByteArray()));
+    }
+
+    /** A node hangs if a path is on a network share that does. */
+    private static <T> T within(Duration timeout, Node node, Callable<T> call)
+            throws IOException, InterruptedException {
+        FutureTask<T> task = new FutureTask<>(call);
+        Thread.ofVirtual().start(task);
+        try {
+            return task.get(timeout.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            throw new IOException(
+                    "the transfer with node " + DisplayFormat.name(node) + " failed: "
+                            + task.exceptionNow().getMessage(),
+                    e);
+        } catch (TimeoutException e) {
+            throw new IOException(
+                    "node " + DisplayFormat.name(node) + " did not finish within " + timeout.toMinutes() + " minutes",
+                    e);
+        } finally {
+            task.cancel(true);
+        }
+    }
+}

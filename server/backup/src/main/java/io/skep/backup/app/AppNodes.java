@@ -1,0 +1,24 @@
+package io.skep.backup.app;
+
+import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.wire.AppBackup;
+import io.skep.wire.Node;
+import io.skep.wire.SavedPaths;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** What the backup of an app needs from the nodes. */
+public interface AppNodes {
+    /** A question to one node. */
+    record Lookup(Node node, AppBackupCalls.ImageQuestion question) {}
+
+    /** Returns the answers of the nodes that have their image, and respond in time. */
+    Map<Lookup, AppBackupCalls.ImageAnswer> findImages(List<Lookup> lookups) throws InterruptedException;
+
+    /** Writes an archive of an image to a file, unless that would fill the disk. */
+    void exportImage(Node node, AppBackup.Image image, Path file) throws IOException, InterruptedException;
+
+    SavedPaths savePaths(Node node, AppBackupCalls.Selection selection) throws IOException, InterruptedException;
+}

@@ -50,6 +50,15 @@ public final class ContainerRequests {
         }
     }
 
+    /** Like {@link #creation}, with all networks, for API 1.44 and later. */
+    public Map<String, @Nullable Object> creationWithNetworks(String image) {
+        Map<String, @Nullable Object> request = creation(image);
+        if (request.containsKey("NetworkingConfig")) {
+            request.put("NetworkingConfig", Map.of("EndpointsConfig", endpoints()));
+        }
+        return request;
+    }
+
     /** Returns the body of {@code POST /containers/create}. It keeps the host name, which some data depends on. */
     public Map<String, @Nullable Object> creation(String image) {
         Map<String, @Nullable Object> request = container.fields("Config");

@@ -36,7 +36,7 @@ final class HelpLayout {
             new Section(
                     "Manage nodes and users",
                     List.of("node", "swarm", "address", "devices", "user", "access", "certs")),
-            new Section("Set up this host", List.of("daemon", "completion", "up", "down")));
+            new Section("Set up this host", List.of("recover", "daemon", "completion", "up", "down")));
 
     private record Section(String heading, List<String> commands) {}
 

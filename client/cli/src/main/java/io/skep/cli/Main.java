@@ -4,6 +4,7 @@ import io.skep.cli.access.AccessCommand;
 import io.skep.cli.address.AddressCommand;
 import io.skep.cli.app.AppCommand;
 import io.skep.cli.backup.BackupCommand;
+import io.skep.cli.backup.RecoverCommand;
 import io.skep.cli.backup.RestoreCommand;
 import io.skep.cli.certs.CertsCommand;
 import io.skep.cli.cluster.ClusterCommand;
@@ -170,6 +171,7 @@ public final class Main implements Runnable {
         all.put("images", () -> ImageCommand.asImages(terminal));
         all.put("pull", () -> ImageCommand.asPull(terminal));
         all.put("ps", () -> new CommandLine(new PsCommand(terminal)));
+        all.put("recover", () -> new CommandLine(new RecoverCommand(raw)).setCaseInsensitiveEnumValuesAllowed(true));
         all.put("registry", () -> RegistryCommand.commandLine(terminal));
         all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));
         all.put("secret", () -> SecretCommand.commandLine(terminal));

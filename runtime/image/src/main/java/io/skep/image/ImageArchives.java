@@ -243,7 +243,7 @@ final class ImageArchives {
     }
 
     /** Loads one image of an archive under these names, whatever else the archive has or names. */
-    void loadOnly(InputStream in, String digest, List<Reference> names) throws IOException, InterruptedException {
+    void loadOnly(InputStream in, String digest, List<String> names) throws IOException, InterruptedException {
         Lease lease = store.lease("load " + UUID.randomUUID());
         try {
             ContentDescriptor target = index(read(in, lease)).manifests().stream()
@@ -255,7 +255,7 @@ final class ImageArchives {
             if (!ingest(target, List.of(), 0, lease, configurations) || configurations.isEmpty()) {
                 throw new IOException("content of image " + digest + " not found in archive");
             }
-            names.forEach(name -> store.name(name.canonical(), target));
+            names.forEach(name -> store.name(name, target));
         } finally {
             lease.release(false);
         }

@@ -98,6 +98,16 @@ public final class SpareImages {
         }
     }
 
+    /** Like {@link #check}, for a backup. A mirror on this host is lost with it, so what it confirms does not count. */
+    public boolean outlastsHost(String reference, String registryAuth) throws InterruptedException {
+        boolean throughLocalMirror =
+                ImageNames.parseOrLatest(reference).domain().equals("docker.io")
+                        && registries.settings().mirrors().stream()
+                                .anyMatch(mirror -> LOOPBACK.matcher(mirror.replaceAll("^\\w+://|/.*", ""))
+                                        .matches());
+        return !throughLocalMirror && check(reference, registryAuth) == Source.PULLABLE;
+    }
+
     private boolean wasInRegistry(ResolvedImage image, Reference name) {
         return store.name(name.canonical())
                         .filter(named -> ImageOrigins.naming(store, named).copied())
@@ -150,6 +160,35 @@ public final class SpareImages {
         archives.export(target, List.of(), true, out);
     }
 
+    /**
+     * Returns where a backup gets the image with an ID.
+     *
+     * @return a reference with a digest that a registry has confirmed, or else the digest for {@link #exportVersion}
+     */
+    public String locate(String id) throws IOException, InterruptedException {
+        ResolvedImage image = require(id);
+        for (String reference : image.digests()) {
+            if (outlastsHost(reference, "")) {
+                return reference;
+            }
+        }
+        return image.target().digest();
+    }
+
+    /** Like {@link #export}, for an image that may have lost its tag. */
+    public void exportVersion(String digest, OutputStream out) throws IOException {
+        archives.export(require(digest).target(), List.of(), true, out);
+    }
+
+    private ResolvedImage require(String id) throws IOException {
+        return store.search(id).orElseThrow(() -> new IOException("image " + id + " has been removed"));
+    }
+
+    /** Loads such an archive as a dangling image. */
+    public void restoreVersion(InputStream in, String digest) throws IOException, InterruptedException {
+        archives.loadOnly(in, digest, List.of(ImageStore.DANGLING + digest));
+    }
+
     /** Loads such an archive, and gives the image those of the names that are free. */
     public void restore(InputStream in, String digest, List<String> names) throws IOException, InterruptedException {
         archives.loadOnly(
@@ -157,7 +196,7 @@ public final class SpareImages {
                 digest,
                 names.stream()
                         .filter(name -> store.named(name).isEmpty())
-                        .map(ImageNames::parseOrLatest)
+                        .map(name -> ImageNames.parseOrLatest(name).canonical())
                         .toList());
     }
 }

@@ -17,6 +17,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Requester;
 import io.skep.api.http.Router;
 import io.skep.api.logs.LocalLogEndpoints;
+import io.skep.api.project.LocalProjectBackups;
 import io.skep.api.remote.NodeCallInput;
 import io.skep.api.remote.PeerBlobEndpoint;
 import io.skep.api.status.DaemonLogEndpoints;
@@ -53,8 +54,12 @@ public final class NodeCallHandler {
     private final Router forManagers = new Router();
     private final EngineProvider engineProvider;
 
-    /** @param engine the container engine, or null if this node has none */
-    public NodeCallHandler(@Nullable Engine engine, Path dataRoot, UsageHistory usage) {
+    /** The engine and its projects are null if this node has no container engine. */
+    public NodeCallHandler(
+            @Nullable Engine engine, @Nullable LocalProjectBackups projects, Path dataRoot, UsageHistory usage) {
+        if (projects != null) {
+            projects.addTo(forManagers);
+        }
         engineProvider = new EngineProvider(engine);
         Routes.addContainers(forManagers, engineProvider);
         new ContainerList(engineProvider).addTo(forManagers);

@@ -37,6 +37,7 @@ import io.skep.api.http.Router;
 import io.skep.api.login.DashboardEndpoints;
 import io.skep.api.login.UserEndpoints;
 import io.skep.api.logs.LogSearchEndpoints;
+import io.skep.api.project.LocalProjectBackups;
 import io.skep.api.proxy.NamePreviewEndpoint;
 import io.skep.api.proxy.ProxyCertificateEndpoints;
 import io.skep.api.proxy.ProxyEndpoints;
@@ -314,6 +315,7 @@ public final class Routes {
         new UsageEndpoints(clusterProvider).addTo(router);
         new SwarmEndpoints(clusterProvider, node).addTo(router);
         new StateBackupEndpoints(node).addTo(router);
+        LocalProjectBackups.addLocalTo(router, engineProvider);
         new RepositoryEndpoints(
                         node, engineProvider.engineOrNull(), ResticDirectories.of(engine.dataRoot(), engine.execRoot()))
                 .addTo(router);

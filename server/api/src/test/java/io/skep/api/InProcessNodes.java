@@ -56,7 +56,8 @@ public final class InProcessNodes implements AutoCloseable {
     private final List<Runnable> closers = new ArrayList<>();
 
     public Started start(Path root) throws IOException {
-        return start(root, new NodeCallHandler(null, root, new UsageHistory(root, InstantSource.system()))::handle);
+        return start(
+                root, new NodeCallHandler(null, null, root, new UsageHistory(root, InstantSource.system()))::handle);
     }
 
     Started start(Path root, NodeCallResponder calls) throws IOException {

@@ -7,6 +7,7 @@ import io.skep.api.NodeCallHandler;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backup.ManagerBackupCluster;
+import io.skep.api.project.LocalProjectBackups;
 import io.skep.api.usage.AvailabilityRunner;
 import io.skep.api.usage.UsageHistory;
 import io.skep.api.usage.UsageSampler;
@@ -364,12 +365,18 @@ final class Daemon {
 
     private NodeSettings nodeSettings(@Nullable Engine engine, TrustedClock clock, UsageHistory usage) {
         Configuration.Swarm swarm = configuration.swarm();
+        EngineExecutor tasks = engine == null ? null : createExecutor(engine);
+        LocalProjectBackups projects =
+                engine == null || tasks == null ? null : new LocalProjectBackups(engine, tasks.volumeJobs());
+        if (projects != null) {
+            projects.resume();
+        }
         return new NodeSettings(
                 configuration.dataRoot(),
                 BuildVersion.CURRENT.version(),
                 () -> configuration.labels(),
                 configuration.nodeGenericResources(),
-                engine == null ? null : createExecutor(engine),
+                tasks,
                 withoutExecutor,
                 swarm.defaultAdvertiseAddress(),
                 swarm.advertiseAddress(),
@@ -377,7 +384,7 @@ final class Daemon {
                 configuration.lan().interfaceName(),
                 lanNames(),
                 engine == null ? null : createProxy(engine),
-                new NodeCallHandler(engine, configuration.dataRoot(), usage)::handle,
+                new NodeCallHandler(engine, projects, configuration.dataRoot(), usage)::handle,
                 swarm.dockerDataRoot(),
                 swarm.backupInterval(),
                 conditions,

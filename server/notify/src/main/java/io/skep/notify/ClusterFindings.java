@@ -5,11 +5,13 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.backup.app.AppBackupFindings;
 import io.skep.backup.content.BackupWarnings;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.run.BackupStatus;
 import io.skep.common.NodeCondition;
 import io.skep.control.data.verdict.ProtectionFindings;
+import io.skep.control.model.DumpFailure;
 import io.skep.control.model.Nodes;
 import io.skep.control.status.explain.ClusterConditions;
 import io.skep.control.status.explain.ClusterStatus;
@@ -59,6 +61,7 @@ public final class ClusterFindings {
         findings.addAll(ProjectFindings.of(state, visible, now));
         findings.addAll(failingChannels(visible));
         if (administrator) {
+            findings.addAll(AppBackupFindings.of(state));
             findings.addAll(RebootFindings.of(state));
             findings.addAll(ShutdownFindings.of(state));
             findings.addAll(ComposeProjectFindings.of(state));
@@ -117,8 +120,8 @@ public final class ClusterFindings {
         for (BackupStatus.Step step : new BackupStatus(state, now).steps()) {
             VolumeRecord volume = visible.volumes().get(step.volume());
             if ((step.failed() || step.overdue()) && (administrator || volume != null)) {
-                NodeCondition condition =
-                        BackupStatus.condition(volume == null ? step : step.withError(volume.getBackupError()));
+                NodeCondition condition = BackupStatus.condition(step.withError(
+                        volume == null ? DumpFailure.withoutOutput(step.error()) : volume.getBackupError()));
                 findings.add(new Finding(
                                 step.failed() ? FindingCode.BACKUP_FAILED : FindingCode.BACKUP_OVERDUE,
                                 Severity.WARNING,
@@ -128,7 +131,7 @@ public final class ClusterFindings {
                                 condition.message(),
                                 List.of(),
                                 Hint.ofFix(condition.fix()))
-                        .withKey(step.kind()));
+                        .withKey(step.project() == null ? step.kind() : step.name()));
             }
             if (volume != null) {
                 BackupWarnings.finding(volume).ifPresent(findings::add);

@@ -46,7 +46,6 @@ import io.skep.task.data.lease.SourceLeases;
 import io.skep.task.data.periodic.PeriodicWorkers;
 import io.skep.task.data.periodic.StoredCopyCheck;
 import io.skep.task.data.replica.EngineReplicas;
-import io.skep.task.data.worker.BackupPauses;
 import io.skep.task.image.ClusterImagePeers;
 import io.skep.task.image.ImageKeeper;
 import io.skep.task.image.ServiceImageQuery;
@@ -104,7 +103,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final StackClaimStore stackClaims;
     private final EngineVolumeOperator volumeOperator;
     private final EngineReplicas replicas;
-    private final BackupPauses backupPauses;
+    private final EngineVolumeJobs volumeJobs;
     private final SharedVolumeAccess sharedVolumes;
     private final SourceLeases sourceLeases;
     private final LeaseGuard leaseGuard;
@@ -208,12 +207,12 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.volumes = new TaskVolumes(volumes, this::containers);
         this.trees = trees;
         this.stackClaims = new StackClaimStore(Objects.requireNonNull(volumesDirectory.getParent()));
-        this.backupPauses = volumeJobs.pauses();
+        this.volumeJobs = volumeJobs;
         this.sharedVolumes = new SharedVolumeAccess(fences);
         this.replicas = new EngineReplicas(volumesDirectory, execRoot, volumes, containers);
         Path periodic = PeriodicWorkers.directory(volumesDirectory);
         this.sourceLeases = new SourceLeases(
-                periodic, new LeasedWriters(containers, backupPauses, fences.freezer(execRoot), execRoot));
+                periodic, new LeasedWriters(containers, volumeJobs.pauses(), fences.freezer(execRoot), execRoot));
         this.leaseGuard = new LeaseGuard(periodic.resolve("guard.pb"), SourceLeases.TAKEOVER_DELAY);
         this.volumeOperator = new EngineVolumeOperator(
                 containers,
@@ -513,7 +512,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     }
 
     ObserverContext observerContext() {
-        return new ObserverContext(containers(), networks, backupPauses, node);
+        return new ObserverContext(containers(), networks, volumeJobs.pauses(), node);
     }
 
     TaskImages images() {
@@ -616,5 +615,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         standby.setDuties(List.of());
         projects.close();
         subscription.close();
+    }
+
+    /** Projects share the turns and pauses of the volumes' backups. */
+    public EngineVolumeJobs volumeJobs() {
+        return volumeJobs;
     }
 }

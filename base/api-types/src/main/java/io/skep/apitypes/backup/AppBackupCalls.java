@@ -6,6 +6,8 @@ import java.util.List;
 
 /** The managers' requests for the images and files that a backup of an app needs. */
 public final class AppBackupCalls {
+    private static final String BYTES = "application/octet-stream";
+
     /** Describes an image, and asks its registry. Responds with 404 if the node lacks it. */
     public static final ApiRoute<None, ImageQuestion, ImageAnswer> FIND_IMAGE = ApiRoute.of(
                     "POST", "/skep/local-backup/find-image")
@@ -20,13 +22,30 @@ public final class AppBackupCalls {
     /** Returns paths of the host, as the message SavedPaths. */
     public static final ApiRoute<None, Selection, None> SAVE_PATHS = ApiRoute.of("POST", "/skep/local-backup/save")
             .takes(Selection.class)
-            .returnsBytes("application/octet-stream");
+            .returnsBytes(BYTES);
 
     /** Creates the paths of such a message that the host lacks. */
-    public static final ApiRoute<None, None, RestoredParts> RESTORE_PATHS = ApiRoute.of(
-                    "POST", "/skep/local-backup/restore")
-            .takesBytes("application/octet-stream")
-            .returns(RestoredParts.class);
+    public static final ApiRoute<None, None, RestoredParts> RESTORE_PATHS =
+            ApiRoute.of("POST", "/skep/local-backup/restore").takesBytes(BYTES).returns(RestoredParts.class);
+
+    /** Like {@link #RESTORE_PATHS}, but also replaces the paths that differ, and keeps them as old data. */
+    public static final ApiRoute<None, None, RestoredParts> REPLACE_PATHS =
+            ApiRoute.of("POST", "/skep/local-backup/replace").takesBytes(BYTES).returns(RestoredParts.class);
+
+    /** Takes a ProjectBackupOrder, and returns a ProjectRecipe. */
+    public static final ApiRoute<None, None, None> SAVE_PROJECT = ApiRoute.of("POST", "/skep/local-backup/save-project")
+            .takesBytes(BYTES)
+            .returnsBytes(BYTES);
+
+    /** Takes a ProjectRestoreOrder. */
+    public static final ApiRoute<None, None, AppRestoreReport.Outcome> RESTORE_PROJECT = ApiRoute.of(
+                    "POST", "/skep/local-backup/restore-project")
+            .takesBytes(BYTES)
+            .returns(AppRestoreReport.Outcome.class);
+
+    /** Takes a DrillOrder, and returns a DrillRecord. */
+    public static final ApiRoute<None, None, None> DRILL =
+            ApiRoute.of("POST", "/skep/local-backup/drill").takesBytes(BYTES).returnsBytes(BYTES);
 
     /**
      * The image to look up.

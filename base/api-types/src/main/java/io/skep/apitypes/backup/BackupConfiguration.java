@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param intervalSeconds the time between backups: 10 seconds to 31 days, or 0 for no schedule
  * @param offsetSeconds a time of day at which one starts, counted from midnight UTC
  * @param checkIntervalSeconds the time between checks: up to 366 days, or 0 for none
+ * @param drillIntervalSeconds how often each app is started from its backup: up to 366 days, or 0 for never
  * @param keepLast the number of latest backups to keep: 1 to 10,000
  * @param keepDaily the number of days for which one backup each is kept: up to 10,000
  * @param keepWeekly the same for weeks
@@ -22,6 +23,7 @@ public record BackupConfiguration(
         @Nullable Long intervalSeconds,
         @Nullable Long offsetSeconds,
         @Nullable Long checkIntervalSeconds,
+        @Nullable Long drillIntervalSeconds,
         @Nullable Long keepLast,
         @Nullable Long keepDaily,
         @Nullable Long keepWeekly,
@@ -30,10 +32,10 @@ public record BackupConfiguration(
         @OmitEmpty boolean disable) {
     /** Stops the backups, and changes nothing else. */
     public static final BackupConfiguration DISABLE =
-            new BackupConfiguration(null, null, null, null, null, null, null, null, null, true);
+            new BackupConfiguration(null, null, null, null, null, null, null, null, null, null, true);
 
     /** Changes only the repository. */
     public static BackupConfiguration of(RepositoryAccess repository) {
-        return new BackupConfiguration(repository, null, null, null, null, null, null, null, null, false);
+        return new BackupConfiguration(repository, null, null, null, null, null, null, null, null, null, false);
     }
 }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param intervalSeconds the time between backups: 10 seconds to 31 days, or 0 for no schedule
  * @param offsetSeconds a time of day at which one starts, counted from midnight UTC
  * @param checkIntervalSeconds the time between checks: up to 366 days, or 0 for none
+ * @param drillIntervalSeconds how often each app is started from its backup, or 0 for never; absent before Skep 0.6
  * @param keepLast the number of latest backups to keep: 1 to 10,000
  * @param keepDaily the number of days for which one backup each is kept: up to 10,000
  * @param keepWeekly the same for weeks
@@ -32,6 +33,7 @@ public record BackupOverview(
         @Nullable Long intervalSeconds,
         @Nullable Long offsetSeconds,
         @Nullable Long checkIntervalSeconds,
+        @Nullable Long drillIntervalSeconds,
         @Nullable Long keepLast,
         @Nullable Long keepDaily,
         @Nullable Long keepWeekly,
@@ -55,20 +57,32 @@ public record BackupOverview(
      * @param directory the project directory whose files the backup has
      * @param nodeId the node of that directory
      * @param leftOut what the backup lacks, each with the reason
+     * @param projectData a project's volumes and host paths that the backup has
+     * @param drill its last drill; absent if it had none
      */
     public record App(
-            String name,
+            @JsonName("App") String name,
             boolean canStart,
             @OmitEmpty String severalMoments,
             List<String> images,
             @OmitEmpty String directory,
             @OmitEmpty String nodeId,
-            List<String> leftOut) {}
+            List<String> leftOut,
+            @OmitEmpty List<ProjectData> projectData,
+            @Nullable DrillReport drill) {}
+
+    /**
+     * A volume or host path of a project.
+     *
+     * @param name by which the requests for a volume's backups and files take it
+     * @param source the volume's name, or the host path
+     */
+    public record ProjectData(@JsonName("Volume") String name, String source) {}
     /**
      * The latest result of one step.
      *
-     * @param name {@code volume NAME}, {@code registry}, {@code files}, {@code state}, {@code retention} or
-     *     {@code check}
+     * @param name {@code volume NAME}, {@code project NODE/NAME}, {@code registry}, {@code files}, {@code state},
+     *     {@code retention} or {@code check}
      * @param lastSuccess when it last succeeded
      * @param error why the last attempt failed
      * @param overdue whether it has missed its schedule

@@ -81,5 +81,23 @@ public final class BackupRoutes {
             .takes(RestoredParts.FileRequest.class)
             .returns(RestoredParts.class);
 
+    /** Returns an app to a backup, with its data, images and settings. */
+    public static final ApiRoute<None, AppRestoreReport.Request, AppRestoreReport> RESTORE_APP = ApiRoute.of(
+                    "POST", "/skep/backup/apps/restore")
+            .takes(AppRestoreReport.Request.class)
+            .returns(AppRestoreReport.class);
+
+    /**
+     * Gives up a failed restore of a project, so that its containers may start. Its node serves it, also without a
+     * manager.
+     */
+    public static final ApiRoute<None, None, None> RELEASE_HOLD = ApiRoute.of("DELETE", "/skep/backup/holds/{name}");
+
+    /** Starts an app from its latest backup in scratch space, judges it, and deletes it. */
+    public static final ApiRoute<None, DrillReport.Request, DrillReport> DRILL = ApiRoute.of(
+                    "POST", "/skep/backup/drill")
+            .takes(DrillReport.Request.class)
+            .returns(DrillReport.class);
+
     private BackupRoutes() {}
 }

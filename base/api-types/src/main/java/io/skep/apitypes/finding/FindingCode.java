@@ -396,6 +396,10 @@ public enum FindingCode {
     BACKUP_SUSPECT(Category.BACKUP),
     /** A volume's latest backup has no files, and neither had the one before. */
     BACKUP_EMPTY(Category.BACKUP),
+    /** An app did not start from its backup in its last drill. */
+    BACKUP_DRILL_FAILED(Category.BACKUP),
+    /** An app's last drill was skipped, for example because it did not fit the disk. */
+    BACKUP_DRILL_SKIPPED(Category.BACKUP),
     /** A service writes data that is not backed up. */
     MOUNT_NOT_BACKED_UP(Category.BACKUP),
 

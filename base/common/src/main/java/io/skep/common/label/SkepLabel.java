@@ -769,7 +769,7 @@ public enum SkepLabel {
             8,
             ADMIN,
             "`quiet`, `watched`, `approved`",
-            "whether the node's [projects](../guides/projects.md#approve-a-node) cause alarms, and may have HTTPS names"),
+            "whether the node's [projects](../guides/projects.md#approve-a-node) cause alarms, are backed up, and may have HTTPS names"),
     VERSION(
             "io.skep.version",
             List.of(ENGINE),

@@ -32,6 +32,7 @@ public final class AppCommand implements Runnable {
                 .addSubcommand(new AppLifecycleCommand.Start(terminal, skep))
                 .addSubcommand(new AppLifecycleCommand.Stop(terminal, skep))
                 .addSubcommand(new AppLifecycleCommand.Restart(terminal, skep))
+                .addSubcommand(new AppRestoreCommand(terminal))
                 .addSubcommand(new AppNameCommand(terminal))
                 .addSubcommand(new AppPolicyCommand(terminal));
     }

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
         name = "policy",
         description = {
             "Set how far the cluster trusts the projects of a node.",
-            "quiet: only administrators see them, and their faults are notices. watched: their faults are problems, and are sent to the notification channels. approved: they may also have HTTPS names."
+            "quiet: only administrators see them, and their faults are notices. watched: their faults are problems, and are sent to the notification channels. approved: they are also backed up, and may have HTTPS names."
         },
         footer = "skep app policy oak approved",
         mixinStandardHelpOptions = true)

@@ -2,6 +2,7 @@ package io.skep.cli.backup;
 
 import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.DrillReport;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -60,15 +61,22 @@ final class BackupAppsCommand implements Callable<Integer> {
 
     private void print(List<BackupOverview.App> apps) {
         List<List<String>> rows = new ArrayList<>();
-        rows.add(List.of("APP", "COULD START", "ONE MOMENT", "SAVED IMAGES", "SAVED DIRECTORY"));
+        rows.add(List.of("APP", "COULD START", "ONE MOMENT", "SAVED IMAGES", "SAVED DIRECTORY", "LAST STARTED"));
         List<String> notes = new ArrayList<>();
         for (BackupOverview.App app : apps) {
+            DrillReport drill = app.drill();
             rows.add(List.of(
                     JsonFields.printable(app.name()),
                     app.canStart() ? "yes" : "no",
                     !app.severalMoments().isEmpty() ? "no" : app.canStart() ? "yes" : "-",
                     Integer.toString(app.images().size()),
-                    app.directory().isEmpty() ? "-" : JsonFields.printable(app.directory())));
+                    app.directory().isEmpty() ? "-" : JsonFields.printable(app.directory()),
+                    drill == null || drill.lastPassed() == null
+                            ? "never"
+                            : drill.lastPassed().toString()));
+            if (drill != null && drill.result() != DrillReport.Result.PASSED) {
+                notes.add(BackupDrillCommand.describe(app.name(), drill));
+            }
             app.leftOut().forEach(part -> notes.add("The backup of " + app.name() + " lacks " + part));
             if (!app.severalMoments().isEmpty()) {
                 notes.add("The backup of " + app.name() + " has several moments: " + app.severalMoments());

@@ -52,6 +52,8 @@ public final class BackupCommand implements Runnable {
                 .addSubcommand(new BackupCheckCommand(terminal))
                 .addSubcommand(new BackupStatusCommand(terminal))
                 .addSubcommand(new BackupAppsCommand(terminal))
+                .addSubcommand(new BackupDrillCommand(terminal))
+                .addSubcommand(new BackupSheetCommand(terminal))
                 .addSubcommand(new RestoreCommand(terminal));
     }
 

@@ -57,6 +57,14 @@ final class BackupConfigureCommand implements Callable<Integer> {
             description = "Time between the checks that follow scheduled backups; 0 for none (at first: 168h)")
     private @Nullable Duration checkInterval;
 
+    @Option(
+            names = "--drill-every",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description =
+                    "Start each app from its backup in scratch space this often, such as 720h; 0 for never (at first: 0)")
+    private @Nullable Duration drillInterval;
+
     @Option(names = "--keep-last", paramLabel = "N", description = "Keep the last N backups (at first: 3)")
     private @Nullable Integer keepLast;
 
@@ -94,6 +102,7 @@ final class BackupConfigureCommand implements Callable<Integer> {
                 seconds(interval),
                 offsetSeconds,
                 seconds(checkInterval),
+                seconds(drillInterval),
                 count(keepLast),
                 count(keepDaily),
                 count(keepWeekly),
@@ -104,6 +113,10 @@ final class BackupConfigureCommand implements Callable<Integer> {
             throw new IOException("--disable takes no other settings");
         }
         BackupOverview status = daemon.api().call(BackupRoutes.CONFIGURE.at().withBody(request));
+        if (drillInterval != null && status.drillIntervalSeconds() == null) {
+            throw new IOException(
+                    "this manager's Skep has no drills, and has ignored --drill-every; upgrade it to 0.6.0");
+        }
         if (status.created()) {
             terminal.out().println("There was no repository at that location, so a new, empty one was created.");
         }

@@ -1,12 +1,9 @@
 package io.skep.cli.backup;
 
-import io.skep.apitypes.backup.StateBackupRequest;
-import io.skep.apitypes.backup.StateBackupRoutes;
 import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePassphrase;
-import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.backup.file.age.AgePublicKey;
 import io.skep.backup.file.age.AgeRecipient;
 import io.skep.certs.CredentialException;
@@ -14,7 +11,6 @@ import io.skep.certs.PrivateFiles;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SecretInput;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.http.ApiRequest;
 import io.skep.store.view.StackFileTree;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -76,15 +72,7 @@ final class BackupCreateCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         requireTarget();
         List<AgeRecipient> recipients = recipients();
-        AgePrivateKey transportKey = AgePrivateKey.generate();
-        StateBackupRequest request =
-                new StateBackupRequest(List.of(transportKey.publicKey().text()));
-        byte[] encrypted = daemon.api()
-                .download(ApiRequest.of(StateBackupRoutes.CREATE.at().withBody(request)));
-        byte[] content = new AgeFile(encrypted).decrypt(List.of(transportKey));
-        if (content == null) {
-            throw new IOException("the daemon encrypted the backup to another key");
-        }
+        byte[] content = StateDownload.currentBytes(daemon.api());
         StateBackup backup = StateBackup.decode(new ByteArrayInputStream(content));
         PrivateFiles.write(file, AgeFile.encrypt(content, recipients), PrivateFiles.Readers.OWNER);
         terminal.out().println("Wrote " + file + ": " + backup.origin());

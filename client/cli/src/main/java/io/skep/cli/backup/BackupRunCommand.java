@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "run",
         description =
-                "Back up all pinned and shared volumes, the registry and the cluster state to the repository now.",
+                "Back up all pinned and shared volumes, the projects, the registry and the cluster state to the repository now.",
         footer = {"skep backup run", "skep backup run shop_data"},
         mixinStandardHelpOptions = true)
 final class BackupRunCommand implements Callable<Integer> {
@@ -38,7 +38,10 @@ final class BackupRunCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(arity = "0..*", paramLabel = "VOLUME", description = "Back up only these volumes or host paths")
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "VOLUME",
+            description = "Back up only these volumes, host paths or projects")
     private List<String> volumes = new ArrayList<>();
 
     @Option(names = "--dry-run", description = "Show the steps and the repository, and back up nothing")

@@ -154,6 +154,14 @@ final class BackupStatusCommand implements Callable<Integer> {
             Duration checks = Duration.ofSeconds(status.checkIntervalSeconds());
             terminal.out().println("Checks:     " + (checks.isZero() ? "none" : every(checks)));
         }
+        if (Objects.requireNonNullElse(status.drillIntervalSeconds(), 0L) > 0) {
+            terminal.out()
+                    .println("Drills:     "
+                            + (interval.isZero()
+                                    ? "none without a schedule"
+                                    : every(Duration.ofSeconds(
+                                            Objects.requireNonNull(status.drillIntervalSeconds())))));
+        }
         terminal.out()
                 .println("Retention:  last %s, %s daily, %s weekly, %s monthly"
                         .formatted(status.keepLast(), status.keepDaily(), status.keepWeekly(), status.keepMonthly()));

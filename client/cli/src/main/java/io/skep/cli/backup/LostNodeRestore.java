@@ -4,6 +4,7 @@ import static io.skep.cli.engine.JsonFields.printable;
 import static io.skep.cli.engine.JsonFields.text;
 
 import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.app.AppRoutes;
 import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.RestoredParts;
@@ -13,9 +14,9 @@ import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeOwnership;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
 import io.skep.common.json.JsonView;
+import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;
@@ -31,6 +32,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,11 +45,15 @@ final class LostNodeRestore {
     private static final Duration POLL_PERIOD = Duration.ofSeconds(1);
     private static final int LABEL_ATTEMPTS_MAX = 5;
 
-    private final DaemonClient daemon;
+    private final ApiClient api;
     private final CommandContext terminal;
     private final Map<String, String> replacements;
     private final @Nullable String spareId;
     private final @Nullable Instant at;
+    private Predicate<String> selected = _ -> true;
+    private Predicate<VolumeDetails> selectedVolumes = _ -> true;
+    private @Nullable ExistingData existing;
+
     private final Set<String> replacedIds = new HashSet<>();
     private final Set<String> failedVolumes = new TreeSet<>();
 
@@ -86,16 +93,33 @@ final class LostNodeRestore {
      * @param spareId in a rehearsal, the node that replaces those other nodes
      */
     LostNodeRestore(
-            DaemonClient daemon,
+            ApiClient api,
             CommandContext terminal,
             Map<String, String> replacements,
             @Nullable String spareId,
             @Nullable Instant at) {
-        this.daemon = daemon;
+        this.api = api;
         this.terminal = terminal;
         this.replacements = replacements;
         this.spareId = spareId;
         this.at = at;
+    }
+
+    /**
+     * Makes this a part of {@code skep recover}.
+     *
+     * @param apps selects stacks and single services by name
+     * @param choice decides about the data that a new node has already
+     */
+    LostNodeRestore forRecovery(Predicate<String> apps, ExistingData choice) throws IOException {
+        Set<String> services = api.call(AppRoutes.LIST.at()).stream()
+                .filter(app -> !apps.test(app.name()))
+                .flatMap(app -> app.services().stream())
+                .collect(Collectors.toSet());
+        selected = apps;
+        selectedVolumes = volume -> services.isEmpty() || !services.containsAll(volume.services());
+        existing = choice;
+        return this;
     }
 
     /**
@@ -104,8 +128,10 @@ final class LostNodeRestore {
      * @throws IOException if some volumes were not restored
      */
     void run(Duration timeout) throws IOException, InterruptedException {
-        Stream.ofNullable(daemon.api().call(BackupRoutes.STATUS.at()).apps())
+        Stream.ofNullable(api.call(BackupRoutes.STATUS.at()).apps())
                 .flatMap(List::stream)
+                // A project has its node in its name, and brings its own files.
+                .filter(app -> !app.name().contains("/") && selected.test(app.name()))
                 .forEach(app -> directories
                         .computeIfAbsent(app.nodeId(), _ -> new ArrayList<>())
                         .add(app));
@@ -128,11 +154,13 @@ final class LostNodeRestore {
     }
 
     private List<VolumeDetails> volumes() throws IOException {
-        return daemon.api().call(VolumeRoutes.LIST.at()).volumes();
+        return api.call(VolumeRoutes.LIST.at()).volumes().stream()
+                .filter(selectedVolumes)
+                .toList();
     }
 
     private List<Member> nodes() throws IOException {
-        return daemon.api().list("/nodes").stream().map(Member::new).toList();
+        return api.list("/nodes").stream().map(Member::new).toList();
     }
 
     /** Returns the names of the nodes that are still awaited. */
@@ -167,10 +195,9 @@ final class LostNodeRestore {
 
     private void restoreDirectory(BackupOverview.App app, Member node) {
         try {
-            RestoredParts result = daemon.api()
-                    .call(BackupRoutes.RESTORE_DIRECTORY
-                            .at(app.name())
-                            .withBody(new RestoredParts.FileRequest(node.id(), at == null ? "" : at.toString())));
+            RestoredParts result = api.call(BackupRoutes.RESTORE_DIRECTORY
+                    .at(app.name())
+                    .withBody(new RestoredParts.FileRequest(node.id(), at == null ? "" : at.toString())));
             result.restored().forEach(path -> say("Restored " + path + " on node " + node.name() + "."));
             ResponseText.printWarnings(terminal, result.warnings());
         } catch (IOException e) {
@@ -192,7 +219,7 @@ final class LostNodeRestore {
     /** Copies the lost node's labels without overwriting those of the new node. */
     private void copyLabels(Member lost, String nodeId) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            Member node = new Member(daemon.api().get("/nodes/" + nodeId));
+            Member node = new Member(api.get("/nodes/" + nodeId));
             Map<String, String> labels = new LinkedHashMap<>(lost.labels());
             labels.putAll(node.labels());
             if (labels.equals(node.labels())) {
@@ -201,11 +228,8 @@ final class LostNodeRestore {
             Map<String, @Nullable Object> spec = node.json().fields("Spec");
             spec.put("Labels", labels);
             try {
-                var _ = daemon.api()
-                        .download(ApiRequest.post(
-                                "/nodes/" + nodeId + "/update?version="
-                                        + node.json().number("Version", "Index"),
-                                spec));
+                var _ = api.download(ApiRequest.post(
+                        "/nodes/" + nodeId + "/update?version=" + node.json().number("Version", "Index"), spec));
                 say("Gave node " + node.name() + " the labels of the lost node " + lost.name() + ".");
                 return;
             } catch (ApiStatusException e) {
@@ -222,8 +246,7 @@ final class LostNodeRestore {
         List<String> hostPath = List.of(volume.hostPath(), lost.id(), node.id());
         try {
             if (restoredPaths.contains(hostPath)) {
-                var _ = daemon.api()
-                        .call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
+                var _ = api.call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
                 say("Volume " + name + " uses the same restored path.");
                 return;
             }
@@ -237,20 +260,24 @@ final class LostNodeRestore {
                             + " --to " + node.name() + "\"");
                 }
             }
-            VolumeRestorePreview preview = daemon.api()
-                    .call(BackupRoutes.PREVIEW_VOLUME_RESTORE
-                            .at(name)
-                            .withQuery(new VolumeRestorePreview.Query(node.id(), "", "")));
-            if (preview.hasCopy()) {
+            VolumeRestorePreview preview = api.call(BackupRoutes.PREVIEW_VOLUME_RESTORE
+                    .at(name)
+                    .withQuery(new VolumeRestorePreview.Query(node.id(), "", "")));
+            if (preview.hasCopy() && existing != null) {
+                if (existing.keeps(List.of(volume.hostPath().isEmpty() ? "volume " + name : volume.hostPath()))) {
+                    var _ = api.call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
+                    say("Volume " + name + " keeps the data that node " + node.name() + " has.");
+                    return;
+                }
+            } else if (preview.hasCopy()) {
                 throw new IOException("node " + node.name()
                         + " has a copy, which may be newer than the backup; use it with \"skep volume adopt " + name
                         + " --node " + node.name() + "\", or run \"skep volume restore " + name + " --to " + node.name()
                         + "\"");
             }
-            VolumeRestoreReport response = daemon.api()
-                    .call(BackupRoutes.RESTORE_VOLUME
-                            .at(name)
-                            .withBody(new VolumeRestoreReport.Request(node.id(), at == null ? "" : at.toString(), "")));
+            VolumeRestoreReport response = api.call(BackupRoutes.RESTORE_VOLUME
+                    .at(name)
+                    .withBody(new VolumeRestoreReport.Request(node.id(), at == null ? "" : at.toString(), "")));
             say("Restored volume " + name + " on node " + node.name() + " from "
                     + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
             ResponseText.printWarnings(terminal, response.warnings());
@@ -290,6 +317,9 @@ final class LostNodeRestore {
         if (!left.isEmpty()) {
             throw new IOException("the cluster is restored, but not these volumes: " + String.join(", ", left)
                     + "; fix the cause, join their nodes or name others with --replace, and run this command again");
+        }
+        if (existing != null) {
+            return;
         }
         say("Each pinned volume is on a ready node.");
         if (!replacedIds.isEmpty()) {

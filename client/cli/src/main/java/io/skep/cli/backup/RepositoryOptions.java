@@ -3,12 +3,14 @@ package io.skep.cli.backup;
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.certs.CredentialException;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.SecretInput;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -51,6 +53,18 @@ final class RepositoryOptions {
             paramLabel = "FILE",
             description = "The SFTP server's host keys, as ssh-keyscan prints them (default: root's on each node)")
     private @Nullable Path knownHostsFile;
+
+    /** Like {@link #read}, but asks for a missing location. */
+    RepositoryAccess ask(CommandContext terminal) throws IOException {
+        if (location == null) {
+            location = Confirmation.answer(
+                    terminal, "Backup repository (a directory, sftp:USER@HOST:PATH or s3:https://HOST/BUCKET): ");
+        }
+        if (location.isEmpty()) {
+            throw new IOException("name the backup repository with --repository; the recovery sheet has it");
+        }
+        return Objects.requireNonNull(read(terminal, false));
+    }
 
     /**
      * Returns the repository, or null without {@code --repository}.

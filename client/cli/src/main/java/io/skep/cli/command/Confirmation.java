@@ -1,8 +1,7 @@
 package io.skep.cli.command;
 
-import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 
 /** Asks before a step that cannot be undone. The commands that use it have the option {@code --yes}. */
@@ -26,9 +25,20 @@ public final class Confirmation {
             // The dashboard has asked, with the output of --dry-run.
             return true;
         }
-        terminal.out().print("Continue? [y/N] ");
+        return answer(terminal, "Continue? [y/N] ").matches("(?i)y(es)?");
+    }
+
+    /**
+     * Returns a line of standard input, which is empty at its end. Without a buffer, the next question gets the next
+     * line.
+     */
+    public static String answer(CommandContext terminal, String question) throws IOException {
+        terminal.out().print(question);
         terminal.out().flush();
-        String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
-        return answer != null && answer.strip().matches("(?i)y(es)?");
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int next = System.in.read(); next >= 0 && next != '\n'; next = System.in.read()) {
+            line.write(next);
+        }
+        return line.toString(StandardCharsets.UTF_8).strip();
     }
 }

@@ -1,5 +1,7 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.volume.ClusterVolumeList;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
@@ -16,11 +18,14 @@ import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.ProjectData;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +116,10 @@ public final class VolumeNames {
         if (!source.startsWith("/")) {
             return source;
         }
+        Optional<String> ofProject = ofProject(source);
+        if (ofProject.isPresent()) {
+            return ofProject.get();
+        }
         List<VolumeDetails> found = records(source);
         if (found.stream().map(VolumeDetails::ownerId).distinct().count() > 1) {
             throw new IOException("host path " + argument
@@ -132,7 +141,13 @@ public final class VolumeNames {
         for (String argument : arguments) {
             String source = source(argument);
             if (source.startsWith("/")) {
-                records(source).forEach(volume -> names.add(volume.name()));
+                Optional<String> ofProject = ofProject(source);
+                names.addAll(
+                        ofProject.isPresent()
+                                ? List.of(ofProject.get())
+                                : records(source).stream()
+                                        .map(VolumeDetails::name)
+                                        .toList());
             } else {
                 names.add(source);
             }
@@ -140,12 +155,39 @@ public final class VolumeNames {
         return names;
     }
 
+    /** Returns the name of a host path that is backed up with a project, unless a stack has it. */
+    private Optional<String> ofProject(String path) throws IOException {
+        if (!allRecords(path).isEmpty()) {
+            return Optional.empty();
+        }
+        List<String> names;
+        try {
+            names = Stream.ofNullable(api.call(BackupRoutes.STATUS.at()).apps())
+                    .flatMap(List::stream)
+                    .flatMap(app -> app.projectData().stream())
+                    .filter(data -> data.source().equals(MountLabels.normalized(path)))
+                    .map(BackupOverview.ProjectData::name)
+                    .toList();
+        } catch (ApiStatusException _) {
+            // Only administrators see the backups of projects.
+            return Optional.empty();
+        }
+        if (names.size() > 1) {
+            throw new IOException("several projects have backups of " + path + "; use one of these names: "
+                    + JsonFields.printable(String.join(", ", names)));
+        }
+        return names.stream().findFirst();
+    }
+
+    private List<VolumeDetails> allRecords(String path) throws IOException {
+        return api.call(VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(true, false))).volumes().stream()
+                .filter(volume -> volume.hostPath().equals(MountLabels.normalized(path)))
+                .toList();
+    }
+
     /** The records of removed services count only if there is no other. */
     private List<VolumeDetails> records(String path) throws IOException {
-        List<VolumeDetails> found =
-                api.call(VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(true, false))).volumes().stream()
-                        .filter(volume -> volume.hostPath().equals(MountLabels.normalized(path)))
-                        .toList();
+        List<VolumeDetails> found = allRecords(path);
         if (found.isEmpty()) {
             throw new IOException("host path " + path
                     + " is not in \"skep volume ls\"; to back it up, copy and move it like a volume,"

@@ -74,7 +74,10 @@ record OwnerFiles(Map<String, String> files) {
 
     /** Returns the cluster's copy, which is empty if there is none. */
     static OwnerFiles fetch(ApiClient manager) throws IOException {
-        byte[] data = manager.findOrEmpty(OwnerFileRoutes.READ.at()).data().toByteArray();
+        return parse(manager.findOrEmpty(OwnerFileRoutes.READ.at()).data().toByteArray());
+    }
+
+    static OwnerFiles parse(byte[] data) throws IOException {
         if (data.length == 0) {
             return new OwnerFiles(Map.of());
         }

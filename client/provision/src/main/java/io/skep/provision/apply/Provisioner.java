@@ -260,6 +260,19 @@ public final class Provisioner {
         return RestoreInstructions.text(inventory, manager, local.directory());
     }
 
+    /** Installs what the only host lacks, and opens its firewall. It changes no setting. Returns the host's address. */
+    public String installMissing(ClusterPlan plan) throws IOException {
+        HostPlan host = plan.hosts().getFirst();
+        if (host.has(HostStep.INSTALL) && !plan.problems().isEmpty()) {
+            throw new IOException("nothing was changed: " + String.join("; ", plan.problems()));
+        }
+        HostPlan missing = host.withSteps(Set.of(HostStep.INSTALL, HostStep.DEPENDENCIES, HostStep.FIREWALL)::contains);
+        if (!missing.steps().isEmpty()) {
+            prepare(missing);
+        }
+        return host.address();
+    }
+
     private ClusterPlan replan(DisruptionNotice notice) throws IOException {
         ClusterPlan plan = planChanges(hosts.observe());
         if (!plan.problems().isEmpty()) {

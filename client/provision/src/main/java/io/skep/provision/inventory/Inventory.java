@@ -59,6 +59,7 @@ public record Inventory(
                     intervalSeconds,
                     offsetSeconds,
                     null,
+                    null,
                     keepLast,
                     keepDaily,
                     keepWeekly,

@@ -2,6 +2,7 @@ package io.skep.provision.inventory;
 
 import io.skep.certs.TextDecoder;
 import io.skep.provision.inventory.InventoryHost.Role;
+import io.skep.provision.ssh.SshTarget;
 import io.skep.yaml.YamlReader;
 import io.skep.yaml.YamlValue;
 import java.io.IOException;
@@ -11,7 +12,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -70,6 +73,24 @@ public final class InventoryEditor {
         String entries = added.stream().map(InventoryWriter::entry).collect(Collectors.joining());
         editor.entry(editor.hosts.size() - 1)
                 .addAll(entries.indent(editor.indent).lines().toList());
+        return editor.validContent();
+    }
+
+    /** Returns a file in which a host's entry, with its labels and settings, is that of another machine. */
+    public static byte[] withMovedHost(
+            String name, byte[] content, InventoryHost host, SshTarget target, String advertise) throws IOException {
+        InventoryEditor editor = new InventoryEditor(name, content);
+        Map<String, String> words = new LinkedHashMap<>();
+        words.put(host.advertise(), advertise);
+        words.put(host.name(), target.address());
+        words.remove("");
+        Pattern former = Pattern.compile("(?<![\\w.-])("
+                + words.keySet().stream().map(Pattern::quote).collect(Collectors.joining("|")) + ")(?![\\w.-])");
+        editor.entry(editor.indexOf(host))
+                .replaceAll(line -> line.matches("\\s*advertise:.*")
+                                && !host.advertise().isEmpty()
+                        ? line.replace(host.advertise(), advertise)
+                        : former.matcher(line).replaceAll(word -> Matcher.quoteReplacement(words.get(word.group()))));
         return editor.validContent();
     }
 

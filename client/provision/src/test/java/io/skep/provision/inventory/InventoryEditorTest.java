@@ -9,10 +9,12 @@ import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
 import io.skep.provision.ssh.SshTarget;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -82,5 +84,16 @@ final class InventoryEditorTest {
     private String add(byte[] content) throws IOException {
         InventoryEditor.add(Files.write(file, content), List.of(ELM));
         return Files.readString(file);
+    }
+
+    @Test
+    void aMovedHostKeepsItsLabels() throws IOException {
+        String text =
+                "name: home\nhosts:\n  - address: %s # attic\n    role: manager\n    advertise: %s\n    labels: {tree: oaken}\n  - oak2\n";
+        byte[] before = text.formatted("oak", "192.168.1.1").getBytes(StandardCharsets.UTF_8);
+        InventoryHost oak = InventoryReader.read("file", before).hosts().getFirst();
+        assertThat(InventoryEditor.withMovedHost("file", before, oak, SshTarget.parse("elm"), "192.168.1.12"))
+                .asString(StandardCharsets.UTF_8)
+                .isEqualTo(text.formatted("elm", "192.168.1.12"));
     }
 }

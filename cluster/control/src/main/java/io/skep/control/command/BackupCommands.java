@@ -10,6 +10,8 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Rehearsal;
+import io.skep.control.network.proxy.ProjectResolver;
+import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -19,9 +21,11 @@ import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterBackups;
 import io.skep.wire.CommandResult;
+import io.skep.wire.Node;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /** Handles the commands that configure the backup repository, start volume jobs and record the results of backups. */
@@ -39,20 +43,39 @@ final class BackupCommands {
             throw new CommandException(
                     Code.FAILED_PRECONDITION, "no backup repository is configured; see \"skep backup configure\"");
         }
+        String id = "";
         switch (command.getChangeCase()) {
             case BACK_UP_VOLUME -> {
                 Rehearsal.refuse(transaction.state(), "back up a volume");
-                String id = VolumeJobs.startBackup(transaction, now, command.getBackUpVolume(), ids.nextId());
+                id = VolumeJobs.startBackup(transaction, now, command.getBackUpVolume(), ids.nextId());
                 change(
                         transaction,
                         command.getBackUpVolume(),
                         volume -> BackupRecords.started(transaction.state(), withGroup(volume, command)));
-                return CommandResults.ofId(id);
             }
             case DEFER -> change(transaction, command.getDefer(), volume -> BackupRecords.due(volume, now));
             case ACCEPT -> {
-                return CommandResults.ofId(accept(transaction, command.getAccept()));
+                Optional<ProjectBackups.Data> ofProject =
+                        ProjectBackups.findData(transaction.state(), command.getAccept());
+                id = ofProject.isPresent()
+                        ? ProjectBackups.accept(transaction.state(), backups, ofProject.get())
+                        : accept(transaction, command.getAccept());
             }
+            case START_PROJECT -> {
+                Rehearsal.refuse(transaction.state(), "back up a project");
+                id = ProjectBackups.start(transaction.state(), backups, command.getStartProject(), now);
+            }
+            case PROJECT_RESULT -> ProjectBackups.finish(backups, command.getProjectResult(), now);
+            case PROJECT_RESTORED -> {
+                ProjectBackups.restored(transaction, backups, command.getProjectRestored());
+                for (Node node : transaction.state().nodes().values()) {
+                    Node resolved = ProjectResolver.resolved(transaction, node);
+                    if (!resolved.equals(node)) {
+                        transaction.put(Kind.NODE, resolved);
+                    }
+                }
+            }
+            case DRILL -> ProjectBackups.drilled(transaction.state(), backups, command.getDrill(), now);
             case RESTORE_VOLUME -> {
                 VolumeRecord volume = transaction
                         .state()
@@ -93,7 +116,7 @@ final class BackupCommands {
             transaction.put(
                     Kind.CLUSTER, cluster.toBuilder().setBackups(backups).build());
         }
-        return CommandResults.empty();
+        return id.isEmpty() ? CommandResults.empty() : CommandResults.ofId(id);
     }
 
     /** A backup that was running already has its origin, and stays as it is. */
@@ -132,7 +155,13 @@ final class BackupCommands {
         if (backups.hasSettings()) {
             cancel(transaction, now, backups, "");
         }
-        backups.clearSteps().clearApps().clearUnpinnedVolumes().clearLastRun().setSince(ProtoTimes.timestamp(now));
+        backups.clearSteps()
+                .clearApps()
+                .clearProjects()
+                .clearDrills()
+                .clearUnpinnedVolumes()
+                .clearLastRun()
+                .setSince(ProtoTimes.timestamp(now));
         for (VolumeRecord volume : transaction.state().volumes().values()) {
             if (volume.hasLastBackup()
                     || volume.hasBackupReview()

@@ -283,6 +283,12 @@ public final class FeatureGate {
     }
 
     private static @Nullable Feature of(UpdateBackups change) {
+        if (change.hasStartProject() || change.hasProjectResult() || change.hasProjectRestored()) {
+            return new Feature("a backup of a project", FeatureLevel.SAFEGUARDS);
+        }
+        if (change.hasDrill() || change.getSettings().getDrillIntervalSeconds() > 0) {
+            return new Feature("a drill", FeatureLevel.SAFEGUARDS);
+        }
         if (change.hasAccept()) {
             return new Feature("skep backup accept", FeatureLevel.DATA_ACTIVITIES);
         }

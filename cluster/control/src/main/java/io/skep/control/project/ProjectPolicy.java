@@ -18,7 +18,7 @@ public enum ProjectPolicy {
     QUIET,
     /** Their faults are problems, like those of stacks. */
     WATCHED,
-    /** They may also have HTTPS names. */
+    /** They are also backed up, and may have HTTPS names. */
     APPROVED;
 
     public static ProjectPolicy of(ClusterState state, Node node) {

@@ -93,6 +93,27 @@ final class LogArchive {
         found.forEach(log -> logs.put(log.id(), log));
     }
 
+    /** Gives a log another key, if it exists. */
+    void setAside(String id) {
+        ArchivedLog log = logs.get(id);
+        if (log == null) {
+            return;
+        }
+        String other = id + "." + log.run().getSequence();
+        try {
+            Files.move(root.resolve(id), root.resolve(other));
+        } catch (IOException e) {
+            LOG.warn("logs: removing the archive of container {}: {}", id, e.toString());
+            remove(id);
+            return;
+        }
+        List<ArchivedLog> all = List.copyOf(logs.values());
+        logs.clear();
+        all.stream()
+                .map(each -> each.id().equals(id) ? measure(other, each.run()) : each)
+                .forEach(each -> logs.put(each.id(), each));
+    }
+
     private ArchivedLog measure(String id, TaskRun run) {
         int segments = 0;
         long bytes = 2L * BLOCK_BYTES;

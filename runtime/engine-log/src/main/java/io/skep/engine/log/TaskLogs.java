@@ -97,6 +97,11 @@ public final class TaskLogs {
         return log;
     }
 
+    /** Lets a new container have the ID of a removed one, whose log stays in the archive. */
+    public synchronized void releaseId(String id) {
+        archive.setAside(id);
+    }
+
     /** Deletes the archive and the request log. */
     public synchronized void clear() throws IOException {
         archive.shrink(0);

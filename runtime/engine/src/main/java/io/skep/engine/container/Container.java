@@ -162,6 +162,15 @@ public final class Container implements CommitSource {
         return stored.isRunning();
     }
 
+    boolean isHidden() {
+        return stored.isHidden();
+    }
+
+    /** Returns whether it is paused for work that its user did not start. */
+    public boolean isPausedBriefly() {
+        return freezer.isPausedBriefly();
+    }
+
     public boolean isBuildStep() {
         return stored.isBuildStep();
     }

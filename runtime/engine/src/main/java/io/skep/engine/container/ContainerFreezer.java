@@ -38,6 +38,10 @@ final class ContainerFreezer {
         }
     }
 
+    boolean isPausedBriefly() {
+        return briefPause.getCount() > 0;
+    }
+
     /** @param brief whether an exec process waits for the end of the pause, instead of failing */
     void pause(boolean brief) {
         freezeLock.writeLock().lock();

@@ -5,6 +5,7 @@ import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.common.container.EnvironmentVariables;
 import io.skep.engine.device.NvidiaRuntime;
+import io.skep.engine.gate.HeldData;
 import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gate.StartGate;
 import io.skep.engine.gate.StartRefusal;
@@ -90,7 +91,8 @@ public final class Containers {
         this.gate = new StartGate(
                 () -> byId.values().stream().map(Container::record).toList(),
                 parts.mounts()::findVolume,
-                new StackClaimStore(parts.dockerDataRoot().own()));
+                new StackClaimStore(parts.dockerDataRoot().own()),
+                parts.dockerDataRoot().own());
         this.images = images;
         this.logs = logs;
         this.defaults = usual;
@@ -173,9 +175,9 @@ public final class Containers {
         }
     }
 
-    /** Returns the containers visible to users, which excludes build steps. */
+    /** Returns the containers visible to users, which excludes build steps and drills. */
     public Collection<Container> listed() {
-        return all().stream().filter(each -> !each.isBuildStep()).toList();
+        return all().stream().filter(each -> !each.isHidden()).toList();
     }
 
     /** Returns all containers, the newest first. */
@@ -206,6 +208,10 @@ public final class Containers {
     /** Returns false once a container has been removed. */
     public boolean exists(Container container) {
         return byId.containsKey(container.id());
+    }
+
+    public HeldData holds() {
+        return gate.holds();
     }
 
     /** Returns why the {@link StartGate} would refuse a container now. */
@@ -307,6 +313,7 @@ public final class Containers {
         Image image = images.require(request.getConfig().getImage(), "");
         // An adoption that was undone has set only its record aside.
         new ContainerStorage(former.getId(), context.containerd(), context.layers()).delete();
+        context.taskLogs().releaseId(former.getId());
         var _ = create(
                 former,
                 request.toBuilder()
@@ -350,6 +357,8 @@ public final class Containers {
 
         String id = identity.getId();
         Config named = withHostname(config, host.getNetworkMode(), id);
+        // A refused container must not take the name from the one that a restore creates, even for a moment.
+        gate.checkHolds(identity.toBuilder().setConfig(named).build());
         String reserved = reserveName(identity.getName(), id);
         ContainerRecord.Builder record = ContainerRecord.newBuilder()
                 .setId(id)
@@ -362,6 +371,7 @@ public final class Containers {
                 .setHostConfig(host)
                 .putAllEndpoints(request.getNetworkingConfig().getEndpointsConfigMap())
                 .setState(identity.getState())
+                .setForDrill(request.getForDrill())
                 .setSnapshotter(context.layers().snapshotter());
         if (request.hasOrigin()) {
             record.setOrigin(request.getOrigin());

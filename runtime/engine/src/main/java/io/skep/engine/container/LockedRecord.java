@@ -95,8 +95,12 @@ final class LockedRecord {
         return record.getImageId().isEmpty() && record.getConfig().containsLabels(SkepLabel.BUILD.key());
     }
 
+    boolean isHidden() {
+        return isBuildStep() || record.getForDrill();
+    }
+
     void emitEvent(String action, Map<String, String> extraAttributes) {
-        if (isBuildStep()) {
+        if (isHidden()) {
             return;
         }
         Map<String, String> attributes = new HashMap<>(record.getConfig().getLabelsMap());

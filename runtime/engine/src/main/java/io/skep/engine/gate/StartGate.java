@@ -4,6 +4,7 @@ import io.skep.common.EngineException;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.Volume;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -24,6 +25,7 @@ public final class StartGate {
     }
 
     private final Supplier<List<ContainerRecord>> containers;
+    private final HeldData holds;
     private final StackDataRule stackData;
     private final List<StartRule> rules;
 
@@ -33,15 +35,22 @@ public final class StartGate {
     /**
      * @param containers all containers of the engine
      * @param volumes finds a volume by its name
+     * @param directory keeps the holds
      */
     public StartGate(
             Supplier<List<ContainerRecord>> containers,
             Function<String, @Nullable Volume> volumes,
-            StackClaimStore stackClaims) {
+            StackClaimStore stackClaims,
+            Path directory) {
         this.containers = containers;
         DataLocations locations = new DataLocations(volumes);
+        this.holds = new HeldData(directory, locations);
         this.stackData = new StackDataRule(stackClaims, locations);
         this.rules = List.of(stackData, new TaskWriterRule(volumes), new SecondServerRule(locations));
+    }
+
+    public HeldData holds() {
+        return holds;
     }
 
     /**
@@ -51,7 +60,13 @@ public final class StartGate {
      * @throws EngineException CONFLICT, caused by a {@link StartRefusal}
      */
     public void checkCreation(ContainerRecord container) {
+        checkHolds(container);
         throwFirst("create", container, stackData.check(container, List.of()));
+    }
+
+    /** The part of {@link #checkCreation} that also takes a container without its mounts. */
+    public void checkHolds(ContainerRecord container) {
+        throwFirst("create", container, holds.checkCreation(container));
     }
 
     /** Returns why a container would be refused now. */
@@ -65,6 +80,7 @@ public final class StartGate {
      * @throws EngineException CONFLICT, caused by a {@link StartRefusal}
      */
     public Permit admit(ContainerRecord container) {
+        throwFirst("start", container, holds.checkStart(container));
         if (Writers.mounts(container).isEmpty()) {
             return () -> {};
         }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class StartRefusal extends Exception {
     /** What is in the way. */
     public enum Reason {
+        HELD,
         STACK_DATA,
         OTHER_WRITER,
         /** The other writer is the task that this one replaces. */

@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -63,6 +64,12 @@ public record LocalProject(String name, boolean standalone, List<Member> members
                 .map(each -> new LocalProject(
                         each.getKey(), each.getValue().getFirst().place().standalone(), each.getValue()))
                 .toList();
+    }
+
+    public static Optional<LocalProject> named(Containers containers, String name) {
+        return all(containers).stream()
+                .filter(project -> project.name().equals(name))
+                .findFirst();
     }
 
     private static boolean hasProcess(Member member) {

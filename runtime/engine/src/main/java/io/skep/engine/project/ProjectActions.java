@@ -60,7 +60,16 @@ public final class ProjectActions {
     /** Stops all of them first, so that a container that shares a network namespace joins the new one. */
     public void restart(List<String> services) throws InterruptedException {
         stop(services);
-        // Whatever is unhealthy, a restart must not leave a container stopped.
+        startAnyway(services);
+    }
+
+    /** Starts all containers, also those whose dependencies fail. */
+    public void startAll() throws InterruptedException {
+        startAnyway(List.of());
+    }
+
+    /** Whatever is unhealthy, a restart must not leave a container stopped. */
+    private void startAnyway(List<String> services) throws InterruptedException {
         run(stages(), selected(services), member -> {
             try {
                 if (services.isEmpty()) {

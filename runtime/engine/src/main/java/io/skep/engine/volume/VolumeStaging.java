@@ -159,6 +159,26 @@ public final class VolumeStaging {
         return kept.getName();
     }
 
+    /**
+     * Durably makes a staged directory the data of a project's volume, which stays an ordinary one. Former data is kept
+     * as old data. After a crash, the same call continues.
+     */
+    public void replaceUnpinned(Path staged, CreateVolume request, String suffix) throws IOException {
+        Volume existing = volumes.find(request.getName());
+        if (existing != null
+                && VolumeGeneration.appliesTo(existing)
+                && !VolumeGeneration.hasLostData(existing)
+                && !isEmpty(Path.of(existing.getMountpoint()))) {
+            var _ = ExternalData.setAside(
+                    volumes,
+                    existing,
+                    OldData.unused(
+                            OldData.volumeName(request.getName(), suffix),
+                            each -> Files.exists(directory.resolveSibling(each))));
+        }
+        var _ = install(staged, request);
+    }
+
     /** Returns an unused name for a volume that keeps replaced data. */
     public String keptName(String name) {
         return OldData.unused(

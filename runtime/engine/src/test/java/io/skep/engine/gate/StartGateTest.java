@@ -9,6 +9,7 @@ import io.skep.common.volume.VolumeWriters;
 import io.skep.engine.gate.StartRefusal.Reason;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerStatus;
+import io.skep.engine.record.DataHolds;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.TaskOrigin;
 import io.skep.engine.record.Volume;
@@ -61,7 +62,8 @@ final class StartGateTest {
                                 .putAllOptions(volumeOptions)
                                 .build()
                         : null,
-                claims);
+                claims,
+                root);
     }
 
     /**
@@ -419,5 +421,30 @@ final class StartGateTest {
 
         run.getConfigBuilder().clearCmd().addAllCmd(List.of("app", "migrate"));
         assertRefused(run, Reason.STACK_DATA, "skep compose");
+    }
+
+    @Test
+    void aHoldOutlastsTheDaemonAndCoversItsDataAndItsProject() throws IOException {
+        gate.holds()
+                .place(DataHolds.Hold.newBuilder()
+                        .setProject("shop")
+                        .setWhole(true)
+                        .addSources(data.resolve("db").toString())
+                        .build());
+        openGate();
+        ContainerRecord.Builder member = ofCompose("shop", "sleep").clearMounts();
+        ContainerRecord.Builder reader = ofCompose("mirror", "sleep");
+        bind(reader, data.resolve("db/base"), "/data");
+        reader.getMountsBuilder(0).setWritable(false);
+        for (ContainerRecord.Builder held : List.of(member, reader)) {
+            assertThatThrownBy(() -> gate.admit(held.build())).hasMessageContaining("shop is being restored");
+            assertThatThrownBy(() -> gate.checkCreation(held.build())).hasMessageContaining("--release shop");
+        }
+        bind(reader, data, "/data");
+        admit(reader);
+
+        gate.holds().release("shop");
+        openGate();
+        admit(member);
     }
 }

@@ -92,10 +92,7 @@ public final class ProjectActionEndpoints {
             throws InterruptedException {
         String name = call.path("name");
         ProjectActions actions = new ProjectActions(
-                LocalProject.all(engine.containers()).stream()
-                        .filter(project -> project.name().equals(name))
-                        .findFirst()
-                        .orElseThrow(() -> notFound(name)),
+                LocalProject.named(engine.containers(), name).orElseThrow(() -> notFound(name)),
                 engine.engine().events());
         List<String> services = call.strictQuery().service();
         if (call.route().equals(AppRoutes.START)) {

@@ -62,6 +62,12 @@ final class BackupSettingsJson {
                 0,
                 366 * DAY_SECONDS,
                 settings::setCheckIntervalSeconds);
+        read(
+                in.drillIntervalSeconds(),
+                "DrillIntervalSeconds",
+                0,
+                366 * DAY_SECONDS,
+                settings::setDrillIntervalSeconds);
         read(in.keepLast(), "KeepLast", 1, KEEP_MAX, settings::setKeepLast);
         read(in.keepDaily(), "KeepDaily", 0, KEEP_MAX, settings::setKeepDaily);
         read(in.keepWeekly(), "KeepWeekly", 0, KEEP_MAX, settings::setKeepWeekly);

@@ -60,7 +60,8 @@ final class DirectoryRestorer {
         ResticSnapshot snapshot = runner.find(AppSnapshots.filesTag(stack), "", at);
         RestoredParts files;
         try (Restic restic = new Restic(settings.getRepository(), directories)) {
-            files = new RemoteAppNodes(cluster).restorePaths(node, AppSnapshots.readFiles(restic, snapshot, settings));
+            files = new RemoteAppNodes(cluster)
+                    .restorePaths(node, AppSnapshots.readFiles(restic, snapshot, settings), false);
         }
         return files.warnings().isEmpty()
                 ? new RestoredParts(files.restored(), moveServices(stack, saved, node))

@@ -7,7 +7,10 @@ import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.EngineException;
 import io.skep.common.image.UpdatedImages;
+import io.skep.image.Images;
 import io.skep.image.SpareImages;
+import io.skep.wire.AppBackup;
+import io.skep.wire.BackupRepository;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,11 +21,13 @@ import java.util.Optional;
 
 /** Loads the images that no registry has from the repository. Other nodes then fetch them from this one. */
 final class ImageRestorer {
+    private final Images store;
     private final SpareImages images;
     private final ResticDirectories directories;
 
-    ImageRestorer(SpareImages images, ResticDirectories directories) {
-        this.images = images;
+    ImageRestorer(Images store, ResticDirectories directories) {
+        this.store = store;
+        this.images = store.spares();
         this.directories = directories;
     }
 
@@ -45,7 +50,12 @@ final class ImageRestorer {
                     snapshots = restic.snapshots();
                 }
                 try {
-                    load(restic, snapshots, image);
+                    read(
+                            restic,
+                            snapshots,
+                            image.digest(),
+                            archive ->
+                                    images.restore(archive, image.digest(), names(image.reference(), image.tagged())));
                     restored.add(image.reference());
                 } catch (IOException | EngineException e) {
                     warnings.add(failure + e.getMessage() + "; build or load it on this node");
@@ -55,19 +65,46 @@ final class ImageRestorer {
         return new RestoredParts(restored, warnings);
     }
 
-    private void load(Restic restic, List<ResticSnapshot> snapshots, RestoredParts.Image image)
+    /** Loads those of a stack's images that this node lacks, without names. */
+    void fetch(BackupRepository repository, List<AppBackup.Image> saved) throws IOException, InterruptedException {
+        try (Restic restic = new Restic(repository, directories)) {
+            for (AppBackup.Image image : saved) {
+                if (!store.queries().has(image.getDigest())) {
+                    read(
+                            restic,
+                            restic.snapshots(),
+                            image.getDigest(),
+                            archive -> images.restoreVersion(archive, image.getDigest()));
+                }
+            }
+        }
+    }
+
+    /** Moves the tags to the images from {@link #fetch}. */
+    void giveNames(List<AppBackup.Image> saved) {
+        for (AppBackup.Image image : saved) {
+            names(image.getReference(), image.getTagged()).forEach(name -> store.restoreName(image.getDigest(), name));
+        }
+    }
+
+    private static List<String> names(String reference, boolean tagged) {
+        return tagged ? List.of(reference, UpdatedImages.withoutDigest(reference)) : List.of(reference);
+    }
+
+    private interface ArchiveReader {
+        void read(InputStream archive) throws IOException, InterruptedException;
+    }
+
+    private void read(Restic restic, List<ResticSnapshot> snapshots, String digest, ArchiveReader reader)
             throws IOException, InterruptedException {
         ResticSnapshot snapshot = snapshots.reversed().stream()
-                .filter(each -> each.tag().equals(AppSnapshots.imageTag(image.digest())))
+                .filter(each -> each.tag().equals(AppSnapshots.imageTag(digest)))
                 .findFirst()
-                .orElseThrow(() -> new IOException("the repository has no snapshot of it"));
-        List<String> names = image.tagged()
-                ? List.of(image.reference(), UpdatedImages.withoutDigest(image.reference()))
-                : List.of(image.reference());
+                .orElseThrow(() -> new IOException("the repository has no snapshot of image " + digest));
         var _ = directories.withStaging(staging -> {
             try (InputStream archive =
                     new BufferedInputStream(Files.newInputStream(restic.restoreEntry(snapshot.id(), staging)))) {
-                images.restore(archive, image.digest(), names);
+                reader.read(archive);
             }
             return staging;
         });

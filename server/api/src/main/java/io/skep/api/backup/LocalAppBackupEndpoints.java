@@ -8,6 +8,7 @@ import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
 import io.skep.apitypes.backup.AppBackupCalls;
 import io.skep.common.image.UpdatedImages;
+import io.skep.common.volume.OldData;
 import io.skep.image.SpareImages;
 import io.skep.wire.SavedPaths;
 import java.io.OutputStream;
@@ -22,6 +23,11 @@ public final class LocalAppBackupEndpoints {
     }
 
     public void addTo(Router router) {
+        router.add(
+                AppBackupCalls.REPLACE_PATHS,
+                Router.InputMode.WHOLE,
+                call -> call.reply(
+                        PathRestorer.replace(SavedPaths.parseFrom(call.raw().body()), OldData.replacedSuffix())));
         router.add(AppBackupCalls.FIND_IMAGE, call -> findImage(call.bodyFromNode()));
         router.add(AppBackupCalls.EXPORT_IMAGE, Router.InputMode.WHOLE, call -> exportImage(call.query()));
         router.add(
@@ -47,7 +53,7 @@ public final class LocalAppBackupEndpoints {
                 .digest();
         return new AppBackupCalls.ImageAnswer(
                 digest,
-                images.check(reference, question.registryAuth()) == SpareImages.Source.PULLABLE,
+                images.outlastsHost(reference, question.registryAuth()),
                 images.find(UpdatedImages.withoutDigest(reference))
                         .filter(tagged -> tagged.digest().equals(digest))
                         .isPresent());

@@ -12,6 +12,7 @@ import io.skep.node.SwarmNode;
 import io.skep.registry.RegistryLayout;
 import io.skep.store.ClusterState;
 import io.skep.store.view.StackFileTree;
+import io.skep.wire.BackupHeader;
 import io.skep.wire.Command;
 import io.skep.wire.UpdateBackups;
 import java.io.IOException;
@@ -70,7 +71,10 @@ public final class ManagerBackupCluster implements BackupCluster {
 
     @Override
     public StateBackup backUp(ClusterState state) {
-        return StateBackup.of(state, node.status().nodeId(), true, Instant.now());
+        BackupHeader.Builder header =
+                StateBackup.of(state, node.status().nodeId(), true, Instant.now()).header().toBuilder();
+        cluster.members().forEach(member -> header.addManagerAddresses(member.address()));
+        return new StateBackup(header.build(), state);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.TreeArchive;
 import io.skep.linux.DiskSync;
 import io.skep.linux.LinuxFiles;
+import io.skep.task.data.path.PathSwap;
 import io.skep.wire.SavedPaths;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,20 +16,46 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Creates the paths of a {@link PathSaver} that this host lacks. Each appears whole or not at all. */
-final class PathRestorer {
+public final class PathRestorer {
     private static final String STAGED = ".skep-restored-path";
 
     private PathRestorer() {}
 
+    /** Returns the paths that the host has in another version, or that did not exist at the time of the backup. */
+    public static List<String> differing(SavedPaths saved) {
+        return Stream.concat(
+                        saved.getEntriesList().stream()
+                                .filter(entry -> !entry.getTar().isEmpty() && !PathSaver.isUnchanged(entry))
+                                .map(SavedPaths.Entry::getPath),
+                        saved.getAbsentList().stream().filter(path -> Files.isRegularFile(Path.of(path))))
+                .filter(path -> Files.exists(Path.of(path), LinkOption.NOFOLLOW_LINKS))
+                .toList();
+    }
+
+    /** Like {@link #restore}, but first keeps each {@link #differing} path as old data with a suffix. */
+    public static synchronized RestoredParts replace(SavedPaths saved, String suffix) throws IOException {
+        for (String differing : differing(saved)) {
+            Path path = Path.of(differing);
+            PathSaver.requireOfApp(path);
+            PathSwap.rename(path, PathSwap.unused(Path.of(path + suffix)));
+        }
+        return restore(saved);
+    }
+
     /** Synchronized, because the staging directory has a fixed name, so that a second run removes a killed one's. */
-    static synchronized RestoredParts restore(SavedPaths saved) {
+    public static synchronized RestoredParts restore(SavedPaths saved) {
         List<String> restored = new ArrayList<>();
         List<String> warnings = new ArrayList<>();
         for (SavedPaths.Entry entry : saved.getEntriesList()) {
             try {
                 Path path = Path.of(entry.getPath());
+                if (entry.getTar().isEmpty()) {
+                    createParents(path, entry.getParentsList());
+                    continue;
+                }
                 PathSaver.requireOfApp(path);
                 if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
                     createParents(path, entry.getParentsList());

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -28,7 +29,7 @@ import java.util.stream.Stream;
  * Reads the files of a project directory for a backup. A symbolic link is saved as a link, and its target under its own
  * path. So a restore puts nothing where it has not been, whatever links a container has made.
  */
-final class PathSaver {
+public final class PathSaver {
     private static final int LINKS_MAX = 8;
 
     private final Set<Path> excluded = new HashSet<>();
@@ -37,7 +38,7 @@ final class PathSaver {
 
     private PathSaver() {}
 
-    static SavedPaths save(AppBackupCalls.Selection selection) {
+    public static SavedPaths save(AppBackupCalls.Selection selection) {
         PathSaver saver = new PathSaver();
         selection.excluded().forEach(path -> saver.exclude(FileNames.path(path)));
         SavedPaths.Builder result = SavedPaths.newBuilder();
@@ -143,8 +144,7 @@ final class PathSaver {
         }
     }
 
-    private SavedPaths.Entry read(Path path) throws IOException {
-        requireFewFiles(path);
+    private static SavedPaths.Entry.Builder withParents(Path path) throws IOException {
         SavedPaths.Entry.Builder entry = SavedPaths.Entry.newBuilder().setPath(path.toString());
         for (int depth = 1; depth < path.getNameCount(); depth++) {
             TreeArchive.Status status = TreeArchive.Status.of(Path.of("/").resolve(path.subpath(0, depth)));
@@ -153,6 +153,35 @@ final class PathSaver {
                     .setGid((int) status.gid())
                     .setMode(status.mode() & 07777);
         }
+        return entry;
+    }
+
+    /**
+     * Returns the entries that lead to a path: the links, and the directories with their owners.
+     *
+     * @param itself whether the path is a directory to be created empty
+     */
+    public static List<SavedPaths.Entry> outline(Path path, boolean itself) throws IOException {
+        PathSaver saver = new PathSaver();
+        Path real = saver.resolve(path, 0);
+        return Stream.concat(
+                        saver.entries.values().stream(),
+                        Stream.of(withParents(itself ? real.resolve("-") : real).build()))
+                .toList();
+    }
+
+    /** Returns whether the host has exactly what an entry has. */
+    static boolean isUnchanged(SavedPaths.Entry entry) {
+        try {
+            return new PathSaver().read(Path.of(entry.getPath())).getTar().equals(entry.getTar());
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    private SavedPaths.Entry read(Path path) throws IOException {
+        requireFewFiles(path);
+        SavedPaths.Entry.Builder entry = withParents(path);
         ByteString.Output tar = ByteString.newOutput();
         try (ConfinedRoot.Entry place = open(path)) {
             TreeArchive.write(place, place.name(), _ -> true, new FilterOutputStream(tar) {

@@ -6,6 +6,7 @@ import io.skep.api.backend.NodeRequests;
 import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.JsonOut;
 import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.RestoredParts;
 import io.skep.backup.app.AppNodes;
 import io.skep.common.json.JsonView;
@@ -13,7 +14,12 @@ import io.skep.common.text.ByteSizes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AppBackup;
+import io.skep.wire.DrillOrder;
+import io.skep.wire.DrillRecord;
 import io.skep.wire.Node;
+import io.skep.wire.ProjectBackupOrder;
+import io.skep.wire.ProjectRecipe;
+import io.skep.wire.ProjectRestoreOrder;
 import io.skep.wire.SavedPaths;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -87,12 +93,35 @@ final class RemoteAppNodes implements AppNodes {
                 ANSWER_TIMEOUT, node, () -> NodeRequests.send(cluster, node, AppBackupCalls.SAVE_PATHS.at(), request)));
     }
 
-    RestoredParts restorePaths(Node node, byte[] saved) throws IOException, InterruptedException {
+    @Override
+    public ProjectRecipe saveProject(Node node, ProjectBackupOrder order) throws IOException, InterruptedException {
+        return ProjectRecipe.parseFrom(
+                NodeRequests.send(cluster, node, AppBackupCalls.SAVE_PROJECT.at(), order.toByteString()));
+    }
+
+    @Override
+    public AppRestoreReport.Outcome restoreProject(Node node, ProjectRestoreOrder order)
+            throws IOException, InterruptedException {
+        ByteString response =
+                NodeRequests.send(cluster, node, AppBackupCalls.RESTORE_PROJECT.at(), order.toByteString());
+        return AppBackupCalls.RESTORE_PROJECT.response().read(JsonView.read(response.toByteArray()));
+    }
+
+    @Override
+    public DrillRecord drill(Node node, DrillOrder order) throws IOException, InterruptedException {
+        return DrillRecord.parseFrom(NodeRequests.send(cluster, node, AppBackupCalls.DRILL.at(), order.toByteString()));
+    }
+
+    /** @param replace whether to replace the paths that differ */
+    RestoredParts restorePaths(Node node, byte[] saved, boolean replace) throws IOException, InterruptedException {
         ByteString response = within(
                 ANSWER_TIMEOUT,
                 node,
                 () -> NodeRequests.send(
-                        cluster, node, AppBackupCalls.RESTORE_PATHS.at(), UnsafeByteOperations.unsafeWrap(saved)));
+                        cluster,
+                        node,
+                        (replace ? AppBackupCalls.REPLACE_PATHS : AppBackupCalls.RESTORE_PATHS).at(),
+                        UnsafeByteOperations.unsafeWrap(saved)));
         return AppBackupCalls.RESTORE_PATHS.response().read(JsonView.read(response.toByteArray()));
     }
 

@@ -11,6 +11,7 @@ import io.skep.api.json.SnapshotJson;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.BackupAcceptance;
 import io.skep.apitypes.backup.BackupCheckReport;
 import io.skep.apitypes.backup.BackupConfiguration;
@@ -23,6 +24,7 @@ import io.skep.apitypes.backup.StateFetchRequest;
 import io.skep.apitypes.backup.VolumeRestorePreview;
 import io.skep.apitypes.backup.VolumeRestoreReport;
 import io.skep.backup.app.AppCoverage;
+import io.skep.backup.app.RecipeSnapshots;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.mount.MountStatus;
 import io.skep.backup.restic.ResticDirectories;
@@ -31,6 +33,7 @@ import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.BackupRun;
 import io.skep.backup.run.BackupRunner;
 import io.skep.backup.run.BackupStatus;
+import io.skep.backup.run.DrillRunner;
 import io.skep.backup.run.RepositoryCheck;
 import io.skep.backup.run.RepositorySetup;
 import io.skep.control.data.backup.RestoreTarget;
@@ -39,6 +42,8 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.Rehearsal;
+import io.skep.control.project.Project;
+import io.skep.control.project.ProjectBackups;
 import io.skep.engine.Engine;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
@@ -58,8 +63,10 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -106,8 +113,7 @@ public final class RepositoryEndpoints {
         add(
                 router,
                 BackupRoutes.RESTORE_IMAGES,
-                call -> new ImageRestorer(
-                                new EngineProvider(engine).engine().images().spares(), directories)
+                call -> new ImageRestorer(new EngineProvider(engine).engine().images(), directories)
                         .restore(call.body()));
         add(
                 router,
@@ -117,6 +123,14 @@ public final class RepositoryEndpoints {
                                 call.path("name"),
                                 call.body().node(),
                                 at(call.body().at())));
+        add(
+                router,
+                BackupRoutes.RESTORE_APP,
+                call -> apps().restore(call.body(), at(call.body().at())));
+        add(
+                router,
+                BackupRoutes.DRILL,
+                call -> new DrillRunner(cluster(), directories).run(call.body().app()));
         add(router, BackupRoutes.PREVIEW_VOLUME_RESTORE, call -> previewRestore(call.path("name"), call.query()));
         add(router, BackupRoutes.RESTORE_VOLUME, call -> restoreVolume(call.path("name"), call.body()));
     }
@@ -144,6 +158,10 @@ public final class RepositoryEndpoints {
 
     private BackupCluster cluster() {
         return new ManagerBackupCluster(node, provider.cluster(), engine);
+    }
+
+    private AppRestorer apps() {
+        return new AppRestorer(provider, cluster(), directories, new EngineProvider(engine));
     }
 
     private BackupOverview configure(BackupConfiguration in) throws IOException, InterruptedException {
@@ -190,6 +208,7 @@ public final class RepositoryEndpoints {
                 ifConfigured.apply(settings.getIntervalSeconds()),
                 ifConfigured.apply(settings.getOffsetSeconds()),
                 ifConfigured.apply(BackupStatus.checkIntervalSeconds(settings)),
+                ifConfigured.apply(settings.getDrillIntervalSeconds()),
                 ifConfigured.apply(settings.getKeepLast()),
                 ifConfigured.apply(settings.getKeepDaily()),
                 ifConfigured.apply(settings.getKeepWeekly()),
@@ -224,7 +243,15 @@ public final class RepositoryEndpoints {
 
     private static BackupOverview.Step describe(ClusterState state, BackupStatus.Step step) {
         VolumeRecord volume = state.volumes().get(step.volume());
-        BackupVerdict verdict = volume == null ? BackupVerdict.getDefaultInstance() : BackupRecords.verdict(volume);
+        BackupVerdict verdict = volume != null
+                ? BackupRecords.verdict(volume)
+                : Stream.ofNullable(step.project())
+                        .flatMap(project -> ProjectBackups.of(state, project).stream())
+                        .flatMap(record -> record.getDataList().stream())
+                        .map(data -> data.getReview().getVerdict())
+                        .filter(each -> !each.getSuspicion().isEmpty() || each.getOldDump())
+                        .min(Comparator.comparing(each -> each.getSuspicion().isEmpty()))
+                        .orElse(BackupVerdict.getDefaultInstance());
         return new BackupOverview.Step(
                 step.name(),
                 inSeconds(step.lastSuccess()),
@@ -256,8 +283,19 @@ public final class RepositoryEndpoints {
                         .toList();
         BackupRun run = new BackupRun(cluster, directories);
         List<BackupRunner.Result> results = volumes.isEmpty()
-                ? run.run(BackupStatus.volumes(steps), BackupStatus.kinds(steps))
-                : run.run(volumes.stream().distinct().toList(), List.of());
+                ? run.withProjects(BackupStatus.projects(steps))
+                        .run(BackupStatus.volumes(steps), BackupStatus.kinds(steps))
+                : run.withProjects(volumes.stream()
+                                .flatMap(name -> projectsNamed(state, name).stream())
+                                .distinct()
+                                .toList())
+                        .run(
+                                volumes.stream()
+                                        .filter(name ->
+                                                projectsNamed(state, name).isEmpty())
+                                        .distinct()
+                                        .toList(),
+                                List.of());
         List<String> warnings = new ArrayList<>(run.warnings());
         if (volumes.isEmpty()) {
             warnings.addAll(warnings(MountCoverage.of(cluster.localState())));
@@ -267,6 +305,16 @@ public final class RepositoryEndpoints {
                         .map(result -> new BackupRunReport.Step(result.step(), result.snapshot(), result.error()))
                         .toList(),
                 warnings);
+    }
+
+    /** A volume's name comes first. The data of a project stands for all of it. */
+    private static List<Project> projectsNamed(ClusterState state, String name) {
+        return state.volumes().get(name) != null
+                ? List.of()
+                : ProjectBackups.findData(state, name)
+                        .flatMap(data -> ProjectBackups.project(state, data.project()))
+                        .map(List::of)
+                        .orElseGet(() -> Project.named(state, name));
     }
 
     private None cancel(String volume) {
@@ -325,7 +373,7 @@ public final class RepositoryEndpoints {
     private RestoredSnapshot restoreFiles(@Nullable Instant at) throws IOException, InterruptedException {
         BackupRunner runner = new BackupRunner(cluster(), directories);
         ResticSnapshot snapshot = runner.find(ResticSnapshot.FILES, "", at);
-        List<StackFileTree> missing = runner.restoreFiles(snapshot);
+        List<StackFileTree> missing = runner.restoreFiles(snapshot, cluster().read());
         return restored(
                 snapshot,
                 missing.isEmpty()
@@ -343,6 +391,17 @@ public final class RepositoryEndpoints {
             throws IOException, InterruptedException {
         Instant at = at(in.at());
         BackupCluster cluster = cluster();
+        Optional<ProjectBackups.Data> ofProject = ProjectBackups.findData(cluster.read(), name);
+        if (ofProject.isPresent() && in.cluster().isEmpty()) {
+            AppRestoreReport done = apps().restoreData(ofProject.get(), in.node(), at, false);
+            return new VolumeRestoreReport(
+                    done.snapshot(),
+                    done.time(),
+                    RecipeSnapshots.tag(ofProject.get().project().getKey()),
+                    "",
+                    done.node(),
+                    done.outcome().warnings());
+        }
         BackupRunner runner = new BackupRunner(cluster, directories);
         String chosen = in.node().isEmpty()
                 ? ""
@@ -373,6 +432,11 @@ public final class RepositoryEndpoints {
     private VolumeRestorePreview previewRestore(String name, VolumeRestorePreview.Query query)
             throws IOException, InterruptedException {
         ClusterState state = cluster().read();
+        Optional<ProjectBackups.Data> ofProject = ProjectBackups.findData(state, name);
+        if (ofProject.isPresent() && query.cluster().isEmpty()) {
+            return apps().previewData(
+                            ofProject.get(), query.node(), query.at().equals("latest") ? null : at(query.at()));
+        }
         Node target = target(state, name, query.node());
         VolumeRecord volume = state.volumes().get(name);
         boolean hasCopy = volume != null && new VolumeSurveyor(provider).hasCopy(target, volume);

@@ -42,6 +42,7 @@ import io.skep.control.data.ledger.ExpectedPaths;
 import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.project.ProjectBackups;
 import io.skep.engine.file.RebasedArchive;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
@@ -57,6 +58,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -136,13 +138,29 @@ public final class VolumeFileEndpoints {
         return new BackupRunner(backupCluster.apply(clusterProvider.cluster()), directories);
     }
 
+    private String tag(String name) {
+        return ResticSnapshot.volumeTag(
+                ProjectBackups.findData(clusterProvider.cluster().localState(), name)
+                        .map(ProjectBackups.Data::series)
+                        .orElse(name));
+    }
+
+    /** Returns the name by which the data's node knows it. */
+    private static String onNode(ClusterState state, String name) {
+        return ProjectBackups.findData(state, name)
+                .filter(data -> data.hostPath().isEmpty())
+                .map(data -> data.saved().getSource())
+                .orElse(name);
+    }
+
     private BackupSnapshots snapshots(String name) throws IOException, InterruptedException {
+        String tag = tag(name);
         List<ResticSnapshot> snapshots =
                 Lookups.requireCluster(clusterProvider.cluster().localState())
                                 .getBackups()
                                 .hasSettings()
                         ? backups().snapshots().stream()
-                                .filter(each -> each.tag().equals(ResticSnapshot.volumeTag(name)))
+                                .filter(each -> each.tag().equals(tag))
                                 .toList()
                         : List.of();
         return SnapshotJson.list(clusterProvider.cluster().localState(), snapshots);
@@ -156,7 +174,7 @@ public final class VolumeFileEndpoints {
         try {
             return backups()
                     .find(
-                            ResticSnapshot.volumeTag(name),
+                            file.cluster().isEmpty() ? tag(name) : ResticSnapshot.volumeTag(name),
                             file.cluster(),
                             at.isEmpty() || at.equals(LATEST)
                                     ? null
@@ -188,7 +206,7 @@ public final class VolumeFileEndpoints {
                     state,
                     name,
                     LocalVolumeCalls.LIST_FILES
-                            .at(name)
+                            .at(onNode(state, name))
                             .withQuery(locate(file, state, name).withPage(query)));
         }
         String path = VolumeFileFormat.path(file.path());
@@ -208,7 +226,7 @@ public final class VolumeFileEndpoints {
                     call.raw(),
                     state,
                     name,
-                    LocalVolumeCalls.DOWNLOAD_FILE.at(name).withQuery(locate(file, state, name)));
+                    LocalVolumeCalls.DOWNLOAD_FILE.at(onNode(state, name)).withQuery(locate(file, state, name)));
         }
         String path = VolumeFileFormat.path(file.path());
         ResticSnapshot snapshot = snapshot(file, name);
@@ -304,7 +322,7 @@ public final class VolumeFileEndpoints {
         ByteString response = NodeRequests.send(
                 clusterProvider.cluster(),
                 node,
-                route.at(name).withQuery(query),
+                route.at(onNode(state, name)).withQuery(query),
                 BackupRunner.settings(state).getRepository().toByteString());
         return older
                 ? new FormerVersion("", "", response.toStringUtf8(), "its node runs an older Skep version")
@@ -326,15 +344,23 @@ public final class VolumeFileEndpoints {
         String path = VolumeFileFormat.path(file.path());
         VolumeRecord volume = state.volumes().get(name);
         return volume == null
-                ? LocalFileQuery.of(path, "", false)
+                ? LocalFileQuery.of(
+                        path,
+                        ProjectBackups.findData(state, name)
+                                .map(ProjectBackups.Data::hostPath)
+                                .orElse(""),
+                        false)
                 : LocalFileQuery.of(path, volume.getHostPath(), SharedVolumeRules.isShared(volume));
     }
 
     private Node nodeWithData(ClusterState state, String name) throws InterruptedException {
         VolumeRecord volume = state.volumes().get(name);
-        Node node = volume == null
-                ? new VolumeTransferEndpoints(clusterProvider).onlyHolder(state, name)
-                : state.nodes().get(volume.getNodeId());
+        Optional<ProjectBackups.Data> ofProject = ProjectBackups.findData(state, name);
+        Node node = ofProject.isPresent()
+                ? state.nodes().get(ofProject.get().project().getNodeId())
+                : volume == null
+                        ? new VolumeTransferEndpoints(clusterProvider).onlyHolder(state, name)
+                        : state.nodes().get(volume.getNodeId());
         if (volume != null && !volume.getFileSystemId().isEmpty() && (node == null || obstacle(node) != null)) {
             node = state.nodes().values().stream()
                     .filter(other -> obstacle(other) == null

@@ -1,6 +1,7 @@
 package io.skep.backup.app;
 
 import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.backup.DrillReport;
 import io.skep.backup.mount.MountStatus;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.label.SkepLabel;
@@ -9,15 +10,21 @@ import io.skep.control.data.mount.MountData;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.project.Project;
+import io.skep.control.project.ProjectBackups;
+import io.skep.control.project.ProjectPolicy;
 import io.skep.store.ClusterState;
 import io.skep.wire.AppBackup;
 import io.skep.wire.BackupOutcome;
+import io.skep.wire.DrillRecord;
 import io.skep.wire.Node;
+import io.skep.wire.ProjectBackup;
 import io.skep.wire.Service;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Says for each app whether it could start from the repository, and what that lacks. A pure function of the state. */
 public final class AppCoverage {
@@ -51,9 +58,7 @@ public final class AppCoverage {
                             mount.isUnprotected())));
             omissions.addAll(ofSteps(state, services));
             apps.add(new BackupOverview.App(
-                    name.startsWith(StackLabels.SINGLE_SERVICE)
-                            ? name.substring(StackLabels.SINGLE_SERVICE.length())
-                            : name,
+                    shortName(name),
                     omissions.stream().noneMatch(AppBackup.Omission::getBlocksStart),
                     volumes.whyApart(name),
                     saved.getImagesList().stream()
@@ -64,23 +69,74 @@ public final class AppCoverage {
                     omissions.stream()
                             .map(AppBackup.Omission::getText)
                             .distinct()
-                            .toList()));
+                            .toList(),
+                    List.of(),
+                    drill(state, name)));
         });
-        for (Node node : state.nodes().values()) {
-            Project.of(node)
-                    .forEach(
-                            project -> apps.add(
-                                    new BackupOverview.App(
-                                            project.qualifiedName(),
-                                            false,
-                                            "",
-                                            List.of(),
-                                            "",
-                                            "",
-                                            List.of(
-                                                    "everything: Skep backs up only stacks, so back this project up with another tool"))));
+        for (Project project : Project.all(state)) {
+            if (ProjectBackups.of(state, project).isEmpty()) {
+                apps.add(ofProject(state, ProjectBackup.getDefaultInstance(), project.qualifiedName(), project.node()));
+            }
+        }
+        for (ProjectBackup record : ProjectBackups.all(state)) {
+            if (!record.getOutcome().hasSucceededAt()
+                    && ProjectBackups.project(state, record).isEmpty()) {
+                continue;
+            }
+            apps.add(ofProject(
+                    state,
+                    record,
+                    ProjectBackups.qualifiedName(state, record),
+                    state.nodes().get(record.getNodeId())));
         }
         return apps;
+    }
+
+    /** Returns the name of a stack or of a single service, as commands take it. */
+    public static String shortName(String app) {
+        return app.startsWith(StackLabels.SINGLE_SERVICE) ? app.substring(StackLabels.SINGLE_SERVICE.length()) : app;
+    }
+
+    private static BackupOverview.App ofProject(
+            ClusterState state, ProjectBackup record, String name, @Nullable Node node) {
+        List<AppBackup.Omission> omissions = new ArrayList<>(record.getOmissionsList());
+        boolean saved = record.getOutcome().hasSucceededAt();
+        if (node != null && !ProjectBackups.covers(state, node)) {
+            omissions.add(omission(
+                    (saved ? "its later changes" : "everything") + ": its node is not approved; run \""
+                            + ProjectPolicy.APPROVED.command(node) + "\"",
+                    !saved));
+        } else if (!saved) {
+            omissions.add(omission("everything: no run has saved it yet; run \"skep backup run\"", true));
+        }
+        return new BackupOverview.App(
+                name,
+                omissions.stream().noneMatch(AppBackup.Omission::getBlocksStart),
+                record.getSeveralMoments(),
+                record.getImagesList(),
+                record.getDirectory(),
+                record.getNodeId(),
+                omissions.stream().map(AppBackup.Omission::getText).toList(),
+                ProjectBackups.data(record)
+                        .map(data -> new BackupOverview.ProjectData(
+                                data.asVolume(state).getName(), data.saved().getSource()))
+                        .toList(),
+                drill(state, record.getKey()));
+    }
+
+    private static @Nullable DrillReport drill(ClusterState state, String app) {
+        return ProjectBackups.drill(state, app).map(AppCoverage::report).orElse(null);
+    }
+
+    public static DrillReport report(DrillRecord drill) {
+        return new DrillReport(
+                drill.getResult() == DrillRecord.Result.UNRECOGNIZED
+                        ? DrillReport.Result.UNKNOWN
+                        : DrillReport.Result.valueOf(drill.getResult().name()),
+                drill.getReason(),
+                Instant.ofEpochSecond(drill.getAt().getSeconds()),
+                drill.hasPassedAt() ? Instant.ofEpochSecond(drill.getPassedAt().getSeconds()) : null,
+                drill.getLogList());
     }
 
     /** Their status as mounts is "not data", but a task does not start without them. */

@@ -1,8 +1,14 @@
 package io.skep.backup.app;
 
 import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.wire.AppBackup;
+import io.skep.wire.DrillOrder;
+import io.skep.wire.DrillRecord;
 import io.skep.wire.Node;
+import io.skep.wire.ProjectBackupOrder;
+import io.skep.wire.ProjectRecipe;
+import io.skep.wire.ProjectRestoreOrder;
 import io.skep.wire.SavedPaths;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +25,14 @@ public interface AppNodes {
 
     /** Writes an archive of an image to a file, unless that would fill the disk. */
     void exportImage(Node node, AppBackup.Image image, Path file) throws IOException, InterruptedException;
+
+    /** Has a node back up a project's data and images, and returns the recipe. It has no time limit. */
+    ProjectRecipe saveProject(Node node, ProjectBackupOrder order) throws IOException, InterruptedException;
+
+    AppRestoreReport.Outcome restoreProject(Node node, ProjectRestoreOrder order)
+            throws IOException, InterruptedException;
+
+    DrillRecord drill(Node node, DrillOrder order) throws IOException, InterruptedException;
 
     SavedPaths savePaths(Node node, AppBackupCalls.Selection selection) throws IOException, InterruptedException;
 }

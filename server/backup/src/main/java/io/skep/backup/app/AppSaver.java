@@ -4,6 +4,7 @@ import io.skep.backup.restic.OwnerEncryption;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.image.UpdatedImages;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
@@ -21,11 +22,12 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Saves what the apps of a state need besides their volumes. What fails is recorded as an omission, because it must not
@@ -59,11 +61,19 @@ public final class AppSaver {
                 .forEach(each -> savedTags.add(each.tag()));
     }
 
-    static SortedMap<String, List<Service>> apps(ClusterState state) {
+    /** Returns the services of each stack, and each service outside stacks. */
+    public static NavigableMap<String, List<Service>> apps(ClusterState state) {
         return state.services().values().stream()
                 .sorted(Comparator.comparing(
                         service -> service.getSpec().getAnnotations().getName()))
                 .collect(Collectors.groupingBy(StackUpdates::stackOf, TreeMap::new, Collectors.toList()));
+    }
+
+    /** Returns the key in {@link #apps} that a name means. */
+    public static Optional<String> find(ClusterState state, String name) {
+        return Stream.of(name, StackLabels.SINGLE_SERVICE + name)
+                .filter(apps(state)::containsKey)
+                .findFirst();
     }
 
     /** Returns an app's record of the last run. */

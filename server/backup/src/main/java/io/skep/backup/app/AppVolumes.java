@@ -10,6 +10,7 @@ import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,6 +38,17 @@ public final class AppVolumes {
                 .map(StackUpdates::stackOf)
                 .distinct()
                 .sorted()
+                .toList();
+    }
+
+    /** Returns the volumes of an app that have a backup, sorted, and of each host path only one. */
+    public List<VolumeRecord> backedUp(String app) {
+        Set<String> places = new HashSet<>();
+        return byApp.getOrDefault(app, List.of()).stream()
+                .filter(VolumeRecord::hasLastBackup)
+                .sorted(Comparator.comparing(VolumeRecord::getName))
+                .filter(volume ->
+                        volume.getHostPath().isEmpty() || places.add(volume.getNodeId() + volume.getHostPath()))
                 .toList();
     }
 

@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Which images of some services no registry has, and which node can supply each. */
-final class ImageSurvey {
+public final class ImageSurvey {
     private static final int TASK_NODES_MAX = 3;
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
     private static final Pattern OF_CLUSTER =
@@ -102,7 +102,7 @@ final class ImageSurvey {
         }
     }
 
-    static boolean isInClusterRegistry(ClusterState state, String reference) {
+    public static boolean isInClusterRegistry(ClusterState state, String reference) {
         Matcher name = OF_CLUSTER.matcher(reference);
         return name.matches() && state.registryImages().get(RegistryNames.of(name.group(1), name.group(2))) != null;
     }
@@ -111,11 +111,11 @@ final class ImageSurvey {
         return node.getRole() == NodeRole.MANAGER;
     }
 
-    static boolean canAnswer(Node node) {
+    public static boolean canAnswer(Node node) {
         return Nodes.isReady(node) && NodeCapabilities.featureLevel(node) >= FeatureLevel.SAFEGUARDS;
     }
 
-    static String reference(Service service) {
+    public static String reference(Service service) {
         return service.getSpec().getTask().getContainer().getImage();
     }
 

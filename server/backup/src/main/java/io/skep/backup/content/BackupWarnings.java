@@ -137,6 +137,19 @@ public final class BackupWarnings {
         return warnings;
     }
 
+    /** Returns the warnings about the restore of a project's data. */
+    public static List<String> ofRestore(String source, BackupVerdict verdict) {
+        List<String> warnings = new ArrayList<>();
+        if (!verdict.getSuspicion().isEmpty()) {
+            warnings.add("the backup of " + source + " is suspect: it " + verdict.getSuspicion()
+                    + "; see \"skep backup ls\" for earlier ones");
+        }
+        if (verdict.getOldDump()) {
+            warnings.add("the backup of " + source + OLD_DUMP);
+        }
+        return warnings;
+    }
+
     private static boolean covers(BackupOrigin one, BackupOrigin other) {
         return other.getImagesList().stream()
                 .allMatch(image -> one.getImagesList().stream().anyMatch(each -> isSameImage(each, image)));

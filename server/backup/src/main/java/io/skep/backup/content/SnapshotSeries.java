@@ -2,6 +2,7 @@ package io.skep.backup.content;
 
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.Times;
+import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.wire.BackupReview;
 import io.skep.wire.RejectedData;
@@ -25,10 +26,16 @@ public record SnapshotSeries(List<ResticSnapshot> snapshots, String uid, BackupR
         VolumeRecord volume = member.tag().startsWith(prefix)
                 ? state.volumes().get(member.tag().substring(prefix.length()))
                 : null;
+        BackupReview ofProject = ProjectBackups.all(state).stream()
+                .flatMap(ProjectBackups::data)
+                .filter(data -> member.tag().equals(ResticSnapshot.volumeTag(data.series())))
+                .map(data -> data.saved().getReview())
+                .findFirst()
+                .orElse(BackupReview.getDefaultInstance());
         return new SnapshotSeries(
                 select(all, member.clusterId(), member.tag()),
                 volume == null ? "" : volume.getUid(),
-                volume == null ? BackupReview.getDefaultInstance() : volume.getBackupReview());
+                volume == null ? ofProject : volume.getBackupReview());
     }
 
     public static List<ResticSnapshot> select(List<ResticSnapshot> all, String clusterId, String tag) {

@@ -15,7 +15,10 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
+import io.skep.control.project.Project;
+import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
+import io.skep.wire.AppBackup;
 import io.skep.wire.BackupReview;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
@@ -27,26 +30,36 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of backup steps on a manager: the volumes, one app at a time, then the registry, the shipped files and the
- * state, then retention and the check. A failed step does not stop later steps. A volume with a dump command, which may
- * hang, delays only retention and the check. So does a busy volume in the owner's run; an automatic run marks it as due
- * instead.
+ * One run of backup steps on a manager: the volumes and projects, one app at a time, then the registry, the shipped
+ * files and the state, then retention and the check. A failed step does not stop later steps. A volume with a dump
+ * command, which may hang, delays only retention and the check. So does a busy volume in the owner's run; an automatic
+ * run marks it as due instead.
  */
 public final class BackupRun {
     private static final Duration DUMP_PATIENCE = Duration.ofSeconds(30);
+    /** A project's backup may be in a dump command or in a long upload. */
+    private static final int PROJECT_PATIENCE_FACTOR = 60;
+
     private static final Duration READ_PERIOD = Duration.ofSeconds(10);
     private static final Duration YIELD_LIMIT = Duration.ofHours(1);
     private static final Set<String> LAST = Set.of(BackupStatus.RETENTION, BackupStatus.CHECK);
 
     private final BackupCluster cluster;
     private final BackupRunner runner;
+    private final ProjectRunner projectRunner;
     private final Duration dumpPatience;
     private final int cancellations;
     private @Nullable InstantSource automatic;
@@ -57,6 +70,10 @@ public final class BackupRun {
     /** The IDs of the unfinished jobs, by volume name. */
     private final Map<String, String> started = new LinkedHashMap<>();
 
+    private List<Project> projects = List.of();
+    /** The projects' backups whose results have not been collected. */
+    private final Map<Project, Future<Result>> projectJobs = new LinkedHashMap<>();
+
     public BackupRun(BackupCluster cluster, ResticDirectories directories) {
         this(cluster, directories, DUMP_PATIENCE);
     }
@@ -64,6 +81,7 @@ public final class BackupRun {
     BackupRun(BackupCluster cluster, ResticDirectories directories, Duration dumpPatience) {
         this.cluster = cluster;
         this.runner = new BackupRunner(cluster, directories);
+        this.projectRunner = new ProjectRunner(cluster, directories);
         this.dumpPatience = dumpPatience;
         this.cancellations = cancellations(cluster.read());
     }
@@ -71,6 +89,12 @@ public final class BackupRun {
     /** Makes this run give way to the owner's work. */
     BackupRun asAutomatic(InstantSource clock) {
         automatic = clock;
+        return this;
+    }
+
+    /** Adds projects, which follow the volumes. */
+    public BackupRun withProjects(List<Project> selected) {
+        projects = selected;
         return this;
     }
 
@@ -112,6 +136,7 @@ public final class BackupRun {
             }
             results.add(new Result("run", "", "it was cancelled"));
         } finally {
+            projectJobs.values().forEach(job -> job.cancel(true));
             watcher.interrupt();
             if (interrupted.join()) {
                 var _ = Thread.interrupted();
@@ -144,6 +169,13 @@ public final class BackupRun {
     private void runSteps(List<String> kinds, Duration limit) throws InterruptedException {
         long start = System.nanoTime();
         startVolumes();
+        for (Project project : projects) {
+            requireNotCancelled();
+            FutureTask<Result> job = new FutureTask<>(() -> projectRunner.backUp(project));
+            projectJobs.put(project, job);
+            Thread.ofVirtual().name("backup-project").start(job);
+            awaitProject(project, dumpPatience.multipliedBy(PROJECT_PATIENCE_FACTOR));
+        }
         // These steps share one cluster state, so the saved state matches the saved images and files.
         runHere(kinds.stream().filter(kind -> !LAST.contains(kind)).toList());
         while (isUnfinished() && System.nanoTime() - start < limit.toNanos()) {
@@ -164,7 +196,40 @@ public final class BackupRun {
                     limit.minusNanos(System.nanoTime() - start));
             startVolumes();
         }
+        for (Project project : List.copyOf(projectJobs.keySet())) {
+            awaitProject(project, Duration.ofNanos(Long.MAX_VALUE));
+        }
         runHere(kinds.stream().filter(LAST::contains).toList());
+    }
+
+    private void awaitProject(Project project, Duration patience) throws InterruptedException {
+        Future<Result> job = Objects.requireNonNull(projectJobs.get(project));
+        try {
+            Result result = job.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+            results.add(result);
+            ClusterState state = cluster.localState();
+            ProjectBackups.of(state, project)
+                    .filter(_ -> result.error().isEmpty())
+                    .ifPresent(record -> {
+                        ProjectBackups.data(record)
+                                .forEach(data -> warnings.addAll(BackupWarnings.ofLatest(data.asVolume(state))));
+                        record.getOmissionsList().stream()
+                                .filter(AppBackup.Omission::getBlocksStart)
+                                .forEach(omission -> warnings.add(
+                                        "the backup of " + result.step() + " lacks " + omission.getText()));
+                    });
+        } catch (TimeoutException _) {
+            return;
+        } catch (ExecutionException _) {
+            if (!(job.exceptionNow() instanceof CommandException refusal) || refusal.code() == Code.UNAVAILABLE) {
+                throw job.exceptionNow() instanceof RuntimeException failure
+                        ? failure
+                        : new IllegalStateException(job.exceptionNow());
+            }
+            results.add(BackupRunner.logged(
+                    new Result(BackupStatus.PROJECT + " " + project.qualifiedName(), "", refusal.text())));
+        }
+        projectJobs.remove(project);
     }
 
     private void runHere(List<String> kinds) throws InterruptedException {

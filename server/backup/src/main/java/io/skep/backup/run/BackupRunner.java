@@ -30,6 +30,7 @@ import io.skep.wire.Node;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -276,12 +277,36 @@ public final class BackupRunner {
                 Retention.expired(byPartial.getOrDefault(false, List.of()), settings, cluster.localState());
         List<ResticSnapshot> removed = new ArrayList<>(expired);
         // A running backup needs its first pass.
-        if (cluster.localState().volumes().values().stream().noneMatch(VolumeJobs::isActive)) {
+        if (cluster.localState().volumes().values().stream().noneMatch(VolumeJobs::isActive)
+                && !Retention.isSavingProject(cluster.localState(), byPartial.getOrDefault(false, List.of()))) {
             removed.addAll(byPartial.getOrDefault(true, List.of()));
         }
         restic.forget(removed.stream().map(ResticSnapshot::id).toList());
         if (!expired.isEmpty()) {
             restic.prune();
+        }
+    }
+
+    /** Reads the cluster state in a snapshot. */
+    public ClusterState readState(ResticSnapshot snapshot) throws IOException, InterruptedException {
+        BackupSettings settings = settings(cluster.localState());
+        try (Restic restic = new Restic(settings.getRepository(), directories)) {
+            return open(restic, snapshot, settings);
+        }
+    }
+
+    static ClusterState open(Restic restic, ResticSnapshot snapshot, BackupSettings settings)
+            throws IOException, InterruptedException {
+        try {
+            byte[] content =
+                    OwnerEncryption.decrypt(restic.dump(snapshot.id(), STATE_FILE, STATE_FILE_BYTES_MAX), settings);
+            if (content == null) {
+                throw new IOException("it has an earlier password; run \"skep backup run\"");
+            }
+            return StateBackup.decode(new ByteArrayInputStream(content)).state();
+        } catch (IOException e) {
+            throw new IOException(
+                    "the cluster state in snapshot " + snapshot.shortId() + " does not open: " + e.getMessage(), e);
         }
     }
 
@@ -318,6 +343,7 @@ public final class BackupRunner {
         String what = switch (tag) {
             case ResticSnapshot.REGISTRY -> "the registry";
             case ResticSnapshot.FILES -> "the shipped files";
+            case ResticSnapshot.STATE -> "the cluster state";
             default -> tag.replaceFirst("=", " ");
         };
         if (all.isEmpty() && !byCluster.isEmpty() && tag.startsWith(ResticSnapshot.volumeTag(""))) {
@@ -375,10 +401,10 @@ public final class BackupRunner {
         }
     }
 
-    /** Loads the file trees on this manager, and returns those that the snapshot lacks. */
-    public List<StackFileTree> restoreFiles(ResticSnapshot snapshot) throws IOException, InterruptedException {
-        ClusterState state = cluster.read();
-        try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
+    /** Loads the file trees of a state on this manager, and returns those that the snapshot lacks. */
+    public List<StackFileTree> restoreFiles(ResticSnapshot snapshot, ClusterState state)
+            throws IOException, InterruptedException {
+        try (Restic restic = new Restic(settings(cluster.localState()).getRepository(), directories)) {
             return directories.withStaging(
                     staging -> cluster.importFileTrees(state, restic.restore(snapshot.id(), staging)));
         }

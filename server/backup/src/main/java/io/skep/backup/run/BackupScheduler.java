@@ -104,7 +104,8 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
                 return;
             }
             List<Step> steps = status.dueSteps(complete);
-            BackupRun run = new BackupRun(cluster, directories).asAutomatic(clock);
+            BackupRun run =
+                    new BackupRun(cluster, directories).asAutomatic(clock).withProjects(BackupStatus.projects(steps));
             // A dump command that hangs must not hold up the next run.
             Duration limit = complete
                     ? Duration.ofSeconds(
@@ -113,6 +114,7 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
             var _ = run.run(BackupStatus.volumes(steps), BackupStatus.kinds(steps), limit);
             if (complete && !run.isUnfinished()) {
                 var _ = cluster.execute(UpdateBackups.newBuilder().setRunCompleted(Times.of(clock.instant())));
+                new DrillRunner(cluster, directories).runDue(clock.instant());
             }
         } catch (InterruptedException _) {
             LOG.info("backup: stopped, because this node is no longer the leader");

@@ -8,18 +8,22 @@ import io.skep.common.text.ShellWords;
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.model.DumpFailure;
+import io.skep.control.project.Project;
+import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.BackupOutcome;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterBackups;
+import io.skep.wire.ProjectBackup;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What a cluster backs up to its repository, when, and with which results. A pure function of the state and time. */
@@ -27,6 +31,7 @@ public final class BackupStatus {
     public static final String CHECK = "check";
 
     static final String VOLUME = "volume";
+    static final String PROJECT = "project";
     static final String RETENTION = "retention";
 
     private static final Duration OVERDUE_MARGIN_MIN = Duration.ofMinutes(10);
@@ -39,14 +44,21 @@ public final class BackupStatus {
     /**
      * One step of a run.
      *
-     * @param kind "volume", "registry", "files", "state", "retention" or "check"
+     * @param kind "volume", "project", "registry", "files", "state", "retention" or "check"
      * @param volume the volume's name; empty for the other kinds
+     * @param project null for the other kinds
      * @param error why the last attempt failed; empty if it did not
      */
     public record Step(
-            String kind, String volume, @Nullable Instant lastSuccess, String error, boolean overdue, boolean running) {
+            String kind,
+            String volume,
+            @Nullable Project project,
+            @Nullable Instant lastSuccess,
+            String error,
+            boolean overdue,
+            boolean running) {
         public String name() {
-            return (kind + " " + volume).strip();
+            return (kind + " " + (project == null ? volume : project.qualifiedName())).strip();
         }
 
         public boolean failed() {
@@ -54,7 +66,7 @@ public final class BackupStatus {
         }
 
         public Step withError(String other) {
-            return new Step(kind, volume, lastSuccess, other, overdue, running);
+            return new Step(kind, volume, project, lastSuccess, other, overdue, running);
         }
     }
 
@@ -97,6 +109,11 @@ public final class BackupStatus {
                 .filter(new BackupLabels(state)::isScheduled)
                 .sorted(Comparator.comparing(VolumeRecord::getName))
                 .forEach(volume -> steps.add(step(volume)));
+        state.nodes().values().stream()
+                .filter(node -> ProjectBackups.covers(state, node))
+                .flatMap(node -> Project.of(node).stream())
+                .sorted(Comparator.comparing(Project::qualifiedName))
+                .forEach(project -> steps.add(step(project)));
         if (state.registryImages().size() > 0) {
             steps.add(step(ResticSnapshot.REGISTRY));
         }
@@ -116,11 +133,15 @@ public final class BackupStatus {
         return steps.stream().map(Step::volume).filter(name -> !name.isEmpty()).toList();
     }
 
-    /** Returns the kinds of the steps that are not volume backups. */
+    public static List<Project> projects(List<Step> steps) {
+        return steps.stream().flatMap(step -> Stream.ofNullable(step.project())).toList();
+    }
+
+    /** Returns the kinds of the steps that a manager runs itself. */
     public static List<String> kinds(List<Step> steps) {
         return steps.stream()
                 .map(Step::kind)
-                .filter(kind -> !kind.equals(VOLUME))
+                .filter(kind -> !kind.equals(VOLUME) && !kind.equals(PROJECT))
                 .toList();
     }
 
@@ -155,10 +176,29 @@ public final class BackupStatus {
         return new Step(
                 VOLUME,
                 volume.getName(),
+                null,
                 success,
                 volume.getBackupError(),
                 isOverdue(success != null ? success : Times.of(volume.getMeta().getCreatedAt()), 0),
                 VolumeJobs.isActive(volume));
+    }
+
+    private Step step(Project project) {
+        ProjectBackup record = ProjectBackups.of(state, project).orElse(ProjectBackup.getDefaultInstance());
+        BackupOutcome outcome = record.getOutcome();
+        Instant success = outcome.hasSucceededAt() ? Times.of(outcome.getSucceededAt()) : null;
+        // One that is new, or was down during the last run, has missed nothing.
+        Instant last = record.hasStartedAt() || !outcome.getError().isEmpty()
+                ? Times.of(outcome.getSucceededAt())
+                : Times.of(backups.getLastRun());
+        return new Step(
+                PROJECT,
+                "",
+                project,
+                success,
+                outcome.getError(),
+                isOverdue(last, 0) && (success == null || isOverdue(success, 0)),
+                record.hasStartedAt());
     }
 
     private Step step(String kind) {
@@ -174,7 +214,7 @@ public final class BackupStatus {
             case CHECK -> checkInterval > 0 && isOverdue(last, checkInterval);
             default -> isOverdue(last, 0);
         };
-        return new Step(kind, "", success, outcome.getError(), overdue, false);
+        return new Step(kind, "", null, success, outcome.getError(), overdue, false);
     }
 
     private boolean isOverdue(Instant last, long extraSeconds) {
@@ -199,7 +239,7 @@ public final class BackupStatus {
     /** Describes a step that failed or is overdue. */
     public static NodeCondition condition(Step step) {
         String what = switch (step.kind()) {
-            case VOLUME -> "the backup of volume " + step.volume();
+            case VOLUME, PROJECT -> "the backup of " + step.name();
             case CHECK -> "the check of the backup repository";
             case RETENTION -> "the removal of old backups";
             case ResticSnapshot.FILES -> "the backup of the stacks' shipped files";

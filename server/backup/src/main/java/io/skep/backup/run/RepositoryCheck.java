@@ -1,20 +1,19 @@
 package io.skep.backup.run;
 
 import io.skep.backup.app.AppSnapshots;
-import io.skep.backup.file.StateBackup;
-import io.skep.backup.restic.OwnerEncryption;
+import io.skep.backup.app.RecipeSnapshots;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticException;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.wire.AppBackup;
 import io.skep.wire.BackupOutcome;
-import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
+import io.skep.wire.ProjectBackup;
 import io.skep.wire.VolumeRecord;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -55,14 +54,7 @@ public final class RepositoryCheck {
                 .findFirst()
                 .orElseThrow(() ->
                         new IOException("the repository has no backup of the cluster state; run \"skep backup run\""));
-        try {
-            open(
-                    restic.dump(newest.id(), BackupRunner.STATE_FILE, BackupRunner.STATE_FILE_BYTES_MAX),
-                    cluster.getBackups().getSettings());
-        } catch (IOException e) {
-            throw new IOException(
-                    "the cluster state in snapshot " + newest.shortId() + " does not open: " + e.getMessage(), e);
-        }
+        var _ = BackupRunner.open(restic, newest, cluster.getBackups().getSettings());
         return newest.shortId();
     }
 
@@ -74,19 +66,17 @@ public final class RepositoryCheck {
                         + " snapshot of it; check that all nodes reach the same one, and run \"skep backup run\"");
             }
         }
+        for (ProjectBackup project : ProjectBackups.all(state)) {
+            if (project.getOutcome().hasSucceededAt() && !RecipeSnapshots.isWhole(project.getKey(), snapshots)) {
+                throw new IOException("the repository has lost a part of the last backup of project "
+                        + ProjectBackups.qualifiedName(state, project) + "; run \"skep backup run\"");
+            }
+        }
         for (AppBackup app : Lookups.requireCluster(state).getBackups().getAppsList()) {
             if (!AppSnapshots.tags(app).allMatch(tags::contains)) {
                 throw new IOException("the repository has lost an image or the files of "
                         + StackUpdates.title(app.getName()) + "; run \"skep backup run\"");
             }
         }
-    }
-
-    private static void open(byte[] file, BackupSettings settings) throws IOException {
-        byte[] content = OwnerEncryption.decrypt(file, settings);
-        if (content == null) {
-            throw new IOException("it has an earlier password; run \"skep backup run\"");
-        }
-        var _ = StateBackup.decode(new ByteArrayInputStream(content));
     }
 }

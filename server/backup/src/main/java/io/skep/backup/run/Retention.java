@@ -1,9 +1,13 @@
 package io.skep.backup.run;
 
 import io.skep.backup.app.AppSnapshots;
+import io.skep.backup.app.RecipeSnapshots;
 import io.skep.backup.content.SnapshotSeries;
+import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.common.Times;
 import io.skep.control.model.Lookups;
+import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.wire.BackupSettings;
 import java.time.DayOfWeek;
@@ -43,11 +47,26 @@ final class Retention {
                     .filter(each -> series.kept().contains(each.shortId()))
                     .forEach(kept::add);
         }
-        AppSnapshots.unusedImages(
-                        snapshots.stream().filter(kept::contains).toList(),
-                        Lookups.requireCluster(state).getBackups().getAppsList())
-                .forEach(kept::remove);
+        RecipeSnapshots.complete(kept, snapshots);
+        if (!isSavingProject(state, snapshots)) {
+            AppSnapshots.unusedImages(
+                            snapshots.stream().filter(kept::contains).toList(),
+                            Lookups.requireCluster(state).getBackups().getAppsList())
+                    .forEach(kept::remove);
+        }
         return snapshots.stream().filter(each -> !kept.contains(each)).toList();
+    }
+
+    /**
+     * Such a backup has snapshots that no recipe names yet. One from days before the newest snapshot was interrupted.
+     */
+    static boolean isSavingProject(ClusterState state, List<ResticSnapshot> snapshots) {
+        return !snapshots.isEmpty()
+                && ProjectBackups.all(state).stream()
+                        .anyMatch(record -> record.hasStartedAt()
+                                && Times.of(record.getStartedAt())
+                                        .plus(Restic.TRANSFER_TIMEOUT.multipliedBy(2))
+                                        .isAfter(snapshots.getLast().time()));
     }
 
     private static void apply(BackupSettings policy, List<ResticSnapshot> newestFirst, Set<ResticSnapshot> kept) {

@@ -1,9 +1,15 @@
 package io.skep.backup.run;
 
 import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.backup.app.AppNodes;
 import io.skep.wire.AppBackup;
+import io.skep.wire.DrillOrder;
+import io.skep.wire.DrillRecord;
 import io.skep.wire.Node;
+import io.skep.wire.ProjectBackupOrder;
+import io.skep.wire.ProjectRecipe;
+import io.skep.wire.ProjectRestoreOrder;
 import io.skep.wire.SavedPaths;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,5 +48,20 @@ final class FakeAppNodes implements AppNodes {
     @Override
     public SavedPaths savePaths(Node node, AppBackupCalls.Selection selection) {
         return SavedPaths.newBuilder().addAllAbsent(selection.paths()).build();
+    }
+
+    @Override
+    public ProjectRecipe saveProject(Node node, ProjectBackupOrder order) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public AppRestoreReport.Outcome restoreProject(Node node, ProjectRestoreOrder order) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public DrillRecord drill(Node node, DrillOrder order) {
+        throw new UnsupportedOperationException();
     }
 }

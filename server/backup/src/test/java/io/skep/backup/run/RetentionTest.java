@@ -81,4 +81,36 @@ final class RetentionTest {
         backUp("state", "", 2);
         assertThat(kept()).containsExactly(3L, 5L);
     }
+
+    @Test
+    void aRecipeAndItsDataStayTogether() {
+        policy.setKeepLast(1);
+        for (int day = 0; day < 3; day++) {
+            List<String> data = new ArrayList<>();
+            // The project loses a volume after its first backup, whose last snapshot never expires.
+            for (String name : day == 0 ? List.of("db", "removed") : List.of("db")) {
+                data.add("data" + count);
+                repository.add(new ResticSnapshot(
+                        data.getLast(),
+                        Instant.EPOCH,
+                        "c",
+                        "volume=oak/shop/" + name,
+                        "",
+                        ++count,
+                        0,
+                        SnapshotFacts.UNKNOWN));
+            }
+            repository.add(new ResticSnapshot(
+                    "r" + day,
+                    Instant.EPOCH,
+                    "c",
+                    "project=oak/shop",
+                    "",
+                    ++count,
+                    0,
+                    new SnapshotFacts(null, "", data, false, BackupOrigin.getDefaultInstance())));
+        }
+        repository.removeAll(Retention.expired(repository, policy.build(), BackupFixtures.STATE));
+        assertThat(kept()).containsExactly(1L, 2L, 3L, 6L, 7L);
+    }
 }

@@ -107,7 +107,7 @@ final class ProjectScan {
                             .setSource(mount.getName().isEmpty() ? mount.getSource() : mount.getName())
                             .setTarget(mount.getDestination())
                             .setWritable(mount.getWritable()));
-            describeState(record, summary);
+            describeState(member.container().isPausedBriefly() ? asRunning(record) : record, summary);
             ContainerNetworking networking = new ContainerNetworking(record, containers, drivers);
             networking.describe(summary);
             if (record.getState().getPid() != 0) {
@@ -118,6 +118,13 @@ final class ProjectScan {
             }
         }
         return described.build();
+    }
+
+    /** The pause of a backup is no outage, and must not withdraw a route. */
+    private static ContainerRecord asRunning(ContainerRecord record) {
+        return record.toBuilder()
+                .setState(record.getState().toBuilder().setStatus(ContainerStatus.RUNNING))
+                .build();
     }
 
     private void describeState(ContainerRecord record, ProjectContainer.Builder summary) {

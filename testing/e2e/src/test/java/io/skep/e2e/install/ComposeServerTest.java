@@ -83,12 +83,12 @@ final class ComposeServerTest {
             String files =
                     "cd ~pi/apps; stat -c '%n %U %a' . */compose.yaml front/{,.env,index.html}; cat */compose.yaml";
             String before = server.host.shell(files).expect();
-            String repository = "export RESTIC_PASSWORD=password; skep backup %s --repository $PWD/repository ";
-            String backUp = "; skep backup run; skep backup apps || [ $? = 1 ]";
             assertThat(server.host
-                            .shell(repository.formatted("configure") + backUp)
+                            .shell(
+                                    "RESTIC_PASSWORD=password skep backup configure --repository $PWD/repository; skep backup run; skep backup apps || [ $? = 1 ]")
                             .expect())
-                    .containsPattern("photos +yes +yes +0 ")
+                    // Its registry's mirror runs on this host.
+                    .containsPattern("photos +yes +yes +1 ")
                     .containsPattern("notes +yes +yes +1 ")
                     .containsPattern("front +yes ")
                     .containsPattern("counter +no ");
@@ -99,8 +99,7 @@ final class ComposeServerTest {
                     server.app("photos").get("rows"),
                     8004,
                     server.app("wiki").get("rows"));
-            assertThat(server.host.shell("systemctl stop mirror" + backUp).expect())
-                    .containsPattern("photos +yes +yes +1 ");
+            server.host.shell("skep backup run").expect();
             server.host.machine().powerOff();
 
             DebianHost fresh = server.lab.addBare(2).getFirst();
@@ -111,11 +110,12 @@ final class ComposeServerTest {
                             server.host.directory() + "/release",
                             fresh.directory().toString())
                     .expect();
-            fresh.shell("dpkg --install release/skep-$(dpkg --print-architecture).deb")
-                    .expect();
-            assertThat(fresh.shell(repository.formatted("restore") + "--volumes --replace srvb1=srvb2 --advertise-addr "
-                                    + fresh.address() + " 2>&1")
+            assertThat(fresh.followAsUser(
+                                    "sh %1$s/release/install.sh; RESTIC_PASSWORD=password skep recover --yes --repository %1$s/repository"
+                                            .formatted(fresh.directory()),
+                                    _ -> false)
                             .expect())
+                    .contains("Project counter has no backup", "All apps in the backup answer")
                     .doesNotContain("WARNING");
 
             String fetch = "curl -fsS --noproxy '*' --max-time 5 127.0.0.1:";

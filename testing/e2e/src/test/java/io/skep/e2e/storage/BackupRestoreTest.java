@@ -359,7 +359,7 @@ class BackupRestoreTest {
         // The hosts share one file system.
         Files.move(bound.getParent(), lab.state().resolve("lost"));
 
-        for (String command : ManualPage.commands("operations/backup.md", "## Restore everything")) {
+        for (String command : ManualPage.commands("operations/backup.md", "### Step by step")) {
             String local = command.replace("/mnt/backup/skep", repository.toString())
                     .replace("192.168.1.11", third.address())
                     .replace("--volumes", "--volumes --replace=" + worker.name() + "=" + third.name());

@@ -13,6 +13,8 @@ import io.skep.control.TestLeader;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.Lookups;
+import io.skep.control.project.Project;
+import io.skep.control.project.ProjectBackups;
 import io.skep.control.status.explain.ProjectFindings;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
@@ -23,9 +25,12 @@ import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.ExternalRoute;
 import io.skep.wire.Network;
 import io.skep.wire.Node;
+import io.skep.wire.ProjectBackup;
 import io.skep.wire.ProjectContainer;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.SetProjectLabels;
+import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateProxy;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -174,5 +179,34 @@ final class ProjectResolverTest {
 
     private List<Finding> findings() {
         return ProjectFindings.of(leader.state(), leader.state(), ControlFixtures.START);
+    }
+
+    @Test
+    void aRestoredProjectTakesItsNamesAndBackupsAlong() {
+        report("oak", "approved", web("photos.home"));
+        report("elm", "approved", web("").clearLabels());
+        leader.run(Command.newBuilder()
+                .setSetProjectLabels(SetProjectLabels.newBuilder()
+                        .setNodeId("oak")
+                        .setProject("photos")
+                        .setService("web")
+                        .putAllLabels(web("album.home").getLabelsMap())));
+        UpdateBackups.Builder change = UpdateBackups.newBuilder();
+        change.getSettingsBuilder().getRepositoryBuilder().setLocation("/backups");
+        leader.run(Command.newBuilder().setUpdateBackups(change));
+        change.getStartProjectBuilder().setNodeId("oak").setName("photos");
+        leader.run(Command.newBuilder().setUpdateBackups(change));
+        change.getProjectRestoredBuilder().setKey("host-oak/photos").setNodeId("elm");
+        leader.run(Command.newBuilder().setUpdateBackups(change));
+
+        assertThat(Project.all(leader.state()))
+                .extracting(Project::qualifiedName)
+                .containsExactly("host-elm/photos");
+        assertThat(Lookups.require(leader.state(), Kind.NODE, "elm")
+                        .getProjectNames()
+                        .getStoredCount())
+                .isEqualTo(1);
+        assertThat(ProjectBackups.find(leader.state(), "photos").map(ProjectBackup::getKey))
+                .contains("host-oak/photos");
     }
 }

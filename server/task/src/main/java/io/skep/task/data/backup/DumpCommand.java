@@ -1,5 +1,6 @@
 package io.skep.task.data.backup;
 
+import io.skep.backup.content.DumpRun;
 import io.skep.common.container.OutputStreamKind;
 import io.skep.control.model.DumpFailure;
 import io.skep.engine.container.Container;
@@ -10,6 +11,7 @@ import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ExecConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -18,7 +20,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 
 /** Runs a service's dump command in one of its containers, and keeps the end of its standard error. */
-final class DumpCommand implements ProcessOutput.Listener {
+public final class DumpCommand implements ProcessOutput.Listener {
     private static final int TIMEOUT_HOURS = 6;
     private static final int ERROR_CHARS_MAX = 300;
 
@@ -27,15 +29,22 @@ final class DumpCommand implements ProcessOutput.Listener {
 
     private int failedStageCode;
 
+    /**
+     * A command that has succeeded.
+     *
+     * @param errors the end of its standard error
+     */
+    public record Done(String container, DumpRun run, String errors) {}
+
     private DumpCommand() {}
 
     /**
      * Runs a command with the container's shell and user.
      *
-     * @return the end of its standard error
      * @throws IOException unless it exits with 0, as must the stages of a pipeline that writes a file
      */
-    static String run(Execs execs, Container container, String command) throws IOException, InterruptedException {
+    public static Done run(Execs execs, Container container, String command) throws IOException, InterruptedException {
+        Instant start = Instant.now();
         Exec exec = execs.create(
                 container,
                 ExecConfig.newBuilder()
@@ -54,7 +63,7 @@ final class DumpCommand implements ProcessOutput.Listener {
             if (failure != 0) {
                 throw new IOException(DumpFailure.exited(name, failure, output.errorText()));
             }
-            return output.errorText();
+            return new Done(name, new DumpRun(command, start, Instant.now()), output.errorText());
         } catch (TimeoutException e) {
             throw new IOException(subject + " did not finish within " + TIMEOUT_HOURS + " hours", e);
         } catch (ExecutionException e) {

@@ -12,13 +12,11 @@ import io.skep.control.model.DumpFailure;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
-import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.IdleTree;
 import io.skep.engine.copy.OwnDirectories;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.DiskSync;
 import io.skep.task.data.path.HostPathCheck;
-import io.skep.task.data.storage.DataStorage;
 import io.skep.task.data.worker.BackupPauses;
 import io.skep.task.data.worker.DataWriters;
 import io.skep.wire.BackupVerdict;
@@ -44,6 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,21 +74,30 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     private final DataWriters writers;
     private final Supplier<Volumes> volumes;
     private final Supplier<Execs> execs;
-    private final Supplier<DataStorage> source;
+    private final Source source;
+    private final String series;
     private final BackupPauses pauses;
     private final BackupTurns turns;
     private @Nullable BackupVerdict verdict;
     private String moment = "";
 
+    /** Finds the directory or file to back up. */
+    interface Source {
+        Path tree() throws IOException, TaskFailure, InterruptedException;
+    }
+
+    /** @param series the name of the data in the repository */
     VolumeSaver(
             Supplier<Containers> containers,
             Supplier<Volumes> volumes,
             Supplier<Execs> execs,
-            Supplier<DataStorage> source,
+            Source source,
+            String series,
             BackupPauses pauses,
             BackupTurns turns) {
         this.turns = turns;
         this.source = source;
+        this.series = series;
         this.writers = new DataWriters(containers);
         this.volumes = volumes;
         this.execs = execs;
@@ -99,37 +107,61 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     @Override
     public String run(VolumeOperation operation, Restic restic, VolumeJobWorker.TaskStopper tasks)
             throws IOException, TaskFailure, InterruptedException {
-        VolumeJobOrder order = operation.getJob();
         VolumeClaim claim = operation.getVolumes(0);
-        Path data = source.get().tree();
-        Instant start = Instant.now();
-        List<String> commands = new ArrayList<>();
-        for (VolumeJob.Dump dump : order.getJob().getDumpsList()) {
-            if (dump(claim, data, dump)) {
-                commands.add(dump.getCommand());
+        // Before a dump, which may take long.
+        var _ = source.tree();
+        List<DumpCommand.Done> done = new ArrayList<>();
+        for (VolumeJob.Dump dump : operation.getJob().getJob().getDumpsList()) {
+            for (Container container : writers.running(claim)) {
+                if (dump.getServiceId().equals(container.record().getConfig().getLabelsOrDefault(SERVICE_LABEL, ""))) {
+                    done.add(DumpCommand.run(execs.get(), container, dump.getCommand()));
+                    break;
+                }
             }
         }
-        DumpRun dumps = commands.isEmpty() ? null : new DumpRun(String.join("\n", commands), start, Instant.now());
+        return save(operation, restic, done, tasks::stop);
+    }
+
+    /** @param done those of the job's dump commands that have run; the others had no container */
+    String save(VolumeOperation operation, Restic restic, List<DumpCommand.Done> done, EngineVolumeJobs.WriterStop stop)
+            throws IOException, TaskFailure, InterruptedException {
+        VolumeJobOrder order = operation.getJob();
+        VolumeClaim claim = operation.getVolumes(0);
+        Path data = source.tree();
+        for (DumpCommand.Done dump : done) {
+            // A script hides the exit codes of its own pipelines.
+            if (!dump.errors().isEmpty() && ContentCounter.wroteEmptyDump(data, dump.run())) {
+                throw new IOException(
+                        "the dump is empty, although " + DumpFailure.exited(dump.container(), 0, dump.errors()));
+            }
+        }
+        DumpRun dumps = done.isEmpty()
+                ? null
+                : new DumpRun(
+                        done.stream().map(dump -> dump.run().commands()).collect(Collectors.joining("\n")),
+                        done.getFirst().run().start(),
+                        done.getLast().run().end());
+
         // One turn for all passes, so that paused or stopped tasks never wait for one.
         try (BackupTurns.Turn turn = turns.take(order.getJob().getGroup())) {
             // The disk may have gone during the dump or the wait.
             HostPathCheck.require(claim);
             List<ResticSnapshot> existing = restic.snapshots();
-            String tag = ResticSnapshot.volumeTag(claim.getName());
+            String tag = ResticSnapshot.volumeTag(series);
             long generation = order.getDataGeneration() > 0 ? order.getDataGeneration() : claim.getGeneration();
             String tags =
                     Restic.asLatest(tag + "," + ResticSnapshot.generationTag(claim.getUid(), generation), existing);
-            SnapshotSeries series = new SnapshotSeries(
+            SnapshotSeries earlier = new SnapshotSeries(
                     SnapshotSeries.select(existing, order.getClusterId(), tag),
                     claim.getUid(),
                     order.getJob().getReview());
             BackupJudge judge = new BackupJudge(
                     restic,
-                    series,
+                    earlier,
                     order.getJob().getOrigin(),
                     dumps,
-                    commands.size() < order.getJob().getDumpsCount());
-            Judged saved = upload(order, claim, data, restic, tasks, turn, judge, tags);
+                    done.size() < order.getJob().getDumpsCount());
+            Judged saved = upload(order, claim, data, restic, stop, turn, judge, tags);
             // Stopped tasks change nothing, and must not wait for another count.
             if (order.getJob().getMode() != VolumeJob.Mode.STOP) {
                 saved = confirm(saved, data, restic, judge, tags);
@@ -170,7 +202,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             VolumeClaim claim,
             Path data,
             Restic restic,
-            VolumeJobWorker.TaskStopper tasks,
+            EngineVolumeJobs.WriterStop stop,
             BackupTurns.Turn turn,
             BackupJudge judge,
             String identity)
@@ -201,8 +233,11 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             SnapshotFacts facts = judge.judge(data);
             String tags = identity + "," + facts.tags();
             restic.setStallLimit(STALL_LIMIT);
+            if (!turn.moment().isEmpty()) {
+                turn.meet(BackupTurns.Stage.UPLOADED, false);
+            }
             if (mode == VolumeJob.Mode.STOP) {
-                tasks.stop();
+                stop.run();
             }
             Pass pass = left -> {
                 markChangedFiles(data, start.minus(TIMESTAMP_MARGIN));
@@ -241,7 +276,6 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             SnapshotFacts facts,
             Pass pass)
             throws IOException, InterruptedException {
-        turn.meet(BackupTurns.Stage.UPLOADED, false);
         SnapshotFacts.Size size = facts.size();
         if (size != null && size.files() > GROUP_FILES_MAX) {
             turn.meet(BackupTurns.Stage.PAUSED, false);
@@ -319,24 +353,6 @@ final class VolumeSaver implements VolumeJobWorker.Job {
                         e);
             }
         }
-    }
-
-    /** Returns false if the service has no container in which the command could run. */
-    private boolean dump(VolumeClaim claim, Path data, VolumeJob.Dump dump) throws IOException, InterruptedException {
-        for (Container container : writers.running(claim)) {
-            if (dump.getServiceId().equals(container.record().getConfig().getLabelsOrDefault(SERVICE_LABEL, ""))) {
-                Instant start = Instant.now();
-                String errors = DumpCommand.run(execs.get(), container, dump.getCommand());
-                // A script hides the exit codes of its own pipelines.
-                if (!errors.isEmpty()
-                        && ContentCounter.wroteEmptyDump(data, new DumpRun(dump.getCommand(), start, Instant.now()))) {
-                    throw new IOException("the dump is empty, although "
-                            + DumpFailure.exited(VolumeUsers.name(container.record()), 0, errors));
-                }
-                return true;
-            }
-        }
-        return false;
     }
 
     /**

@@ -1,0 +1,220 @@
+package io.skep.cli.backup;
+
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.backup.BackupConfiguration;
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.RepositoryAccess;
+import io.skep.apitypes.backup.RestoredParts;
+import io.skep.apitypes.backup.RestoredSnapshot;
+import io.skep.apitypes.backup.RestoredState;
+import io.skep.apitypes.backup.StateBackupRoutes;
+import io.skep.backup.file.StateBackup;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.JsonFields;
+import io.skep.cli.engine.ResponseText;
+import io.skep.cli.registry.RegistryRestoreCommand;
+import io.skep.common.image.UpdatedImages;
+import io.skep.common.json.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.store.view.StackFileTree;
+import io.skep.wire.BackupRepository;
+import io.skep.wire.ClusterBackups;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a node the only manager of a saved cluster, with the images, shipped files and registry that its stacks need.
+ */
+final class ClusterRestore {
+    private final ApiClient api;
+    private final CommandContext terminal;
+    private final RestoredState.Query query;
+    private final StateBackup backup;
+    private final @Nullable RepositoryAccess repository;
+
+    /** @param repository null for a backup from a file */
+    ClusterRestore(
+            ApiClient api,
+            CommandContext terminal,
+            RestoredState.Query query,
+            StateBackup backup,
+            @Nullable RepositoryAccess repository) {
+        this.api = api;
+        this.terminal = terminal;
+        this.query = query;
+        this.backup = backup;
+        this.repository = repository;
+    }
+
+    /**
+     * Returns whether the node manages that cluster already. A rehearsal has the real cluster's ID, and is told apart.
+     */
+    boolean isManager() throws IOException {
+        if (!backup.cluster().getId().equals(api.get("/info").text("Swarm", "Cluster", "ID"))) {
+            return false;
+        } else if (api.call(BackupRoutes.STATUS.at()).rehearsal() != query.rehearsal()) {
+            throw new IOException(
+                    query.rehearsal()
+                            ? "this node manages the real cluster; rehearse on a host that is in no swarm"
+                            : "this node runs a rehearsal; add --rehearsal to continue it, or end it with \"skep swarm leave --force\"");
+        }
+        return true;
+    }
+
+    /** Continues after the state has been restored. */
+    void resume() {
+        restoreImages();
+    }
+
+    JsonView preview(byte[] content) throws IOException {
+        JsonView json = upload(content, true);
+        // Skep 0.3 ignores the parameter, and would restore for real.
+        if (query.rehearsal()
+                && !StateBackupRoutes.RESTORE.response().read(json).rehearsal()) {
+            throw new IOException("this node's Skep is too old for --rehearsal; upgrade it first");
+        }
+        return json;
+    }
+
+    private JsonView upload(byte[] content, boolean preview) throws IOException {
+        RestoredState.Query sent = new RestoredState.Query(
+                preview,
+                query.rehearsal(),
+                query.pauseDeployments(),
+                query.advertiseAddr(),
+                query.listenAddr(),
+                query.dataPathAddr(),
+                query.waitSeconds());
+        return api.upload(StateBackupRoutes.RESTORE.at().withQuery(sent).uri(), content);
+    }
+
+    /** @param verbose whether to print each object of the state */
+    void run(byte[] content, boolean verbose) throws IOException {
+        // Before the state, whose tasks start at once. A node in a swarm is refused below.
+        if (!query.dryRun()
+                && backup.cluster().getBackups().getAppsCount() > 0
+                && api.get("/info").text("Swarm", "LocalNodeState").equals("inactive")) {
+            restoreImages();
+        }
+        if (query.rehearsal()) {
+            var _ = preview(content);
+        }
+        RestoredState result = StateBackupRoutes.RESTORE.response().read(upload(content, query.dryRun()));
+        if (verbose) {
+            terminal.out().println("Backup of " + backup.origin());
+            result.changes().stream()
+                    .map(JsonFields::printable)
+                    .forEach(line -> terminal.out().println("  " + line));
+        }
+        ResponseText.printWarnings(terminal, result.warnings());
+        if (query.pauseDeployments()
+                && !result.deploymentsPaused()
+                && backup.state().followedStacks().size()
+                                + backup.state().imageWatches().size()
+                        > 0) {
+            terminal.err()
+                    .println("WARNING: this node's Skep is too old to pause deployments from git and image updates, so"
+                            + " they install newer versions; upgrade it before a restore with --at");
+        }
+        terminal.out()
+                .println(
+                        query.dryRun()
+                                ? "Dry run: nothing was changed."
+                                : "Restored. This node (" + printable(result.nodeId()) + ") is now the only manager"
+                                        + (query.rehearsal() ? " of a rehearsal." : "."));
+        if (!query.dryRun()) {
+            finish();
+        }
+    }
+
+    private void restoreImages() {
+        ClusterBackups backups = backup.cluster().getBackups();
+        List<RestoredParts.Image> images = backups.getAppsList().stream()
+                .flatMap(app -> app.getImagesList().stream())
+                .distinct()
+                .map(image -> new RestoredParts.Image(image.getReference(), image.getDigest(), image.getTagged()))
+                .toList();
+        if (images.isEmpty()) {
+            return;
+        }
+        RepositoryAccess access =
+                repository != null ? repository : access(backups.getSettings().getRepository());
+        try {
+            RestoredParts result =
+                    api.call(BackupRoutes.RESTORE_IMAGES.at().withBody(new RestoredParts.ImageRequest(access, images)));
+            result.restored()
+                    .forEach(image -> terminal.out()
+                            .println("Restored image " + printable(UpdatedImages.shortName(image)) + "."));
+            ResponseText.printWarnings(terminal, result.warnings());
+        } catch (IOException e) {
+            terminal.err()
+                    .println("WARNING: the images that no registry has are not restored: " + printable(e.getMessage())
+                            + "; run this command again, for skep backup restore with --volumes");
+        }
+    }
+
+    private static RepositoryAccess access(BackupRepository stored) {
+        return new RepositoryAccess(
+                stored.getLocation(),
+                stored.getPassword(),
+                stored.getS3AccessKeyId(),
+                stored.getS3SecretAccessKey(),
+                stored.getS3Region(),
+                stored.getSshPrivateKey(),
+                stored.getSshKnownHosts());
+    }
+
+    private void restoreFiles() {
+        if (StackFileTree.ofSpecs(backup.state()).isEmpty()) {
+            return;
+        }
+        try {
+            RestoredSnapshot response = api.call(BackupRoutes.RESTORE_SHIPPED_FILES
+                    .at()
+                    .withBody(new RestoredSnapshot.Request(backup.createdAt().toString())));
+            terminal.out()
+                    .println("Restored the shipped files from "
+                            + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
+            ResponseText.printWarnings(terminal, response.warnings());
+        } catch (IOException e) {
+            warnAboutFiles(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void warnAboutFiles(String cause) {
+        Set<StackFileTree> trees = StackFileTree.required(backup.state());
+        if (!trees.isEmpty()) {
+            terminal.err()
+                    .println("WARNING: the shipped files of " + StackFileTree.stacks(trees) + " are not restored: "
+                            + cause + "; run \"skep stack deploy\" again to upload them");
+        }
+    }
+
+    /**
+     * Points the cluster at the repository, which may have moved or have new credentials, and loads the images and
+     * files.
+     */
+    void finish() throws IOException {
+        if (!backup.cluster().getBackups().hasSettings()) {
+            warnAboutFiles("a backup of the state does not contain them");
+            return;
+        }
+        try {
+            if (repository != null) {
+                var _ = api.call(BackupRoutes.CONFIGURE.at().withBody(BackupConfiguration.of(repository)));
+            }
+            restoreFiles();
+            if (backup.state().registryImages().size() > 0) {
+                RegistryRestoreCommand.restore(api, terminal, backup.createdAt());
+            }
+        } catch (IOException e) {
+            throw new IOException(
+                    "the cluster is restored, but it failed to use its repository; check \"skep backup configure\", then"
+                            + " run \"skep registry restore\": " + e.getMessage(),
+                    e);
+        }
+    }
+}

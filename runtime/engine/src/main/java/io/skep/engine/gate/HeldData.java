@@ -1,0 +1,117 @@
+package io.skep.engine.gate;
+
+import io.skep.common.container.ProjectMember;
+import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.DataHolds;
+import io.skep.engine.record.MountPoint;
+import io.skep.linux.AtomicFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps containers away from the data that a restore replaces, and from its project. The holds are in a file, so they
+ * also apply to the restart policies after a crash. Thread-safe.
+ */
+public final class HeldData {
+    private static final Logger LOG = LoggerFactory.getLogger(HeldData.class);
+
+    private final Path file;
+    private final DataLocations locations;
+    private final Set<String> withoutCreations = ConcurrentHashMap.newKeySet();
+    private volatile List<DataHolds.Hold> holds = List.of();
+
+    HeldData(Path directory, DataLocations locations) {
+        this.file = directory.resolve("holds.pb");
+        this.locations = locations;
+        try {
+            if (Files.exists(file)) {
+                holds = DataHolds.parseFrom(Files.readAllBytes(file)).getHoldsList();
+            }
+        } catch (IOException e) {
+            LOG.warn("ignoring the damaged file {}: {}", file, e.getMessage());
+        }
+    }
+
+    /** Durably adds a hold. An earlier one of its project stays in effect. */
+    public synchronized void place(DataHolds.Hold hold) throws IOException {
+        if (!holds.contains(hold)) {
+            write(Stream.concat(holds.stream(), Stream.of(hold)).toList());
+        }
+    }
+
+    public synchronized void release(String project) throws IOException {
+        if (has(project)) {
+            write(holds.stream()
+                    .filter(hold -> !hold.getProject().equals(project))
+                    .toList());
+        }
+    }
+
+    /** Refuses a project's new containers until the result is closed or the daemon ends. Its present ones may start. */
+    public StartGate.Permit refuseCreations(String project) {
+        withoutCreations.add(project);
+        return () -> withoutCreations.remove(project);
+    }
+
+    public boolean has(String project) {
+        return holds.stream().anyMatch(hold -> hold.getProject().equals(project));
+    }
+
+    private void write(List<DataHolds.Hold> next) throws IOException {
+        AtomicFiles.write(file, DataHolds.newBuilder().addAllHolds(next).build().toByteArray());
+        holds = next;
+    }
+
+    /** Returns whether a hold applies to a container. One that mounts a directory above the data sees the new data. */
+    public boolean covers(DataHolds.Hold hold, ContainerRecord container) {
+        return (hold.getWhole() && hold.getProject().equals(projectOf(container)))
+                || container.getMountsList().stream()
+                        .filter(mount ->
+                                Writers.isVolume(mount) || mount.getType().equals("bind"))
+                        .anyMatch(mount -> hold.getSourcesList().stream()
+                                .anyMatch(source -> locations
+                                        .of(mount, "")
+                                        .path()
+                                        .startsWith(locations.of(source).path())));
+    }
+
+    private static String projectOf(ContainerRecord container) {
+        Map<String, String> labels = container.getConfig().getLabelsMap();
+        return labels.containsKey(ProjectMember.ONE_OFF) || labels.containsKey(ProjectMember.NUMBER)
+                ? labels.getOrDefault(ProjectMember.PROJECT, "")
+                : container.getName();
+    }
+
+    List<StartRefusal> checkCreation(ContainerRecord container) {
+        if (holds.stream().anyMatch(hold -> hold.getOwnIdsList().contains(container.getId()))) {
+            return List.of();
+        }
+        return withoutCreations.contains(projectOf(container))
+                ? List.of(refusal(projectOf(container)))
+                : checkStart(container);
+    }
+
+    List<StartRefusal> checkStart(ContainerRecord container) {
+        return holds.stream()
+                .filter(hold -> !container.getForDrill() && covers(hold, container))
+                .map(hold -> refusal(hold.getProject()))
+                .toList();
+    }
+
+    private static StartRefusal refusal(String project) {
+        return new StartRefusal(
+                StartRefusal.Reason.HELD,
+                MountPoint.newBuilder().setDestination("/").build(),
+                "project " + project
+                        + " is being restored from a backup; wait for that. If it has failed, repeat it, or run this on the node: skep app restore --release "
+                        + project);
+    }
+}

@@ -37,6 +37,7 @@ public enum OfferedCommand {
     STACK_FAILBACK("Fail back", Scope.CLUSTER, Preview.PLAN, 1, ""),
     BACKUP_RUN("Back up", Scope.CLUSTER, Preview.PLAN, 0, ""),
     BACKUP_CHECK("Check the backups", Scope.CLUSTER, Preview.HELP, 0, ""),
+    BACKUP_DRILL("Try the backup", Scope.CLUSTER, Preview.HELP, 1, ""),
     BACKUP_CANCEL("Cancel the backup", Scope.CLUSTER, Preview.HELP, 0, ""),
     BACKUP_ACCEPT("Accept the backup", Scope.CLUSTER, Preview.HELP, 1, ""),
     VOLUME_RESTORE("Restore", Scope.CLUSTER, Preview.PLAN, 1, "--at= --to="),

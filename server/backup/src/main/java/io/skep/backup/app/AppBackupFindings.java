@@ -58,7 +58,7 @@ public final class AppBackupFindings {
                                     Subject.CLUSTER,
                                     "the backup of project " + name + " lacks " + omission.getText(),
                                     List.of(),
-                                    List.of(new Hint("see all that is left out", "skep backup apps")))
+                                    List.of(new Hint("see \"skep backup apps\" for all that is left out", "")))
                             .withKey("project " + record.getKey())));
         }
         for (DrillRecord drill : cluster.getBackups().getDrillsList()) {

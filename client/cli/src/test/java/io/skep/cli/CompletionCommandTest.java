@@ -41,7 +41,7 @@ class CompletionCommandTest {
         assertThat(complete(script, "skep net ro")).containsExactly("rotate-keys");
         assertThat(complete(script, "skep certs renew --wi")).containsExactly("--within");
         assertThat(complete(script, "skep completion z")).containsExactly("zsh");
-        assertThat(complete(script, "skep re")).containsExactlyInAnyOrder("registry", "restart");
+        assertThat(complete(script, "skep re")).containsExactlyInAnyOrder("recover", "registry", "restart");
         assertThat(complete(script, "skep node re")).containsExactlyInAnyOrder("rebalance", "resume");
         assertThat(complete(script, "skep stop -t 5 db w")).containsExactly("web");
         assertThat(complete(script, "skep -p blog restart w")).containsExactly("wiki");

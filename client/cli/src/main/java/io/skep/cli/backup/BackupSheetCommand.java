@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "sheet",
         description = "Print a recovery sheet: all that skep recover needs after the loss of every machine.",
-        footer = {"skep backup sheet", "skep backup sheet --secrets >recovery.txt"},
+        footer = {"skep backup sheet", "skep backup sheet --secrets"},
         mixinStandardHelpOptions = true)
 final class BackupSheetCommand implements Callable<Integer> {
     private static final String BLANK = "______________________________";

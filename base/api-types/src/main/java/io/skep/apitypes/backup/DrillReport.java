@@ -33,7 +33,7 @@ public record DrillReport(
         PASSED,
         /** The backup is damaged or incomplete, or the app did not start on it. */
         FAILED,
-        /** The node had no room, or could not be reached. */
+        /** The node lacked disk space, or could not be reached. */
         SKIPPED,
         /** The app needs something that a drill does not give it, such as a device or another app. */
         IMPOSSIBLE,

@@ -184,7 +184,7 @@ final class Drill {
                 .build();
     }
 
-    /** An image needs room for its archive, its content and its unpacked layers. */
+    /** An image needs disk space for its archive, its content and its unpacked layers. */
     private long bytes(RecipeDownloads downloads) throws IOException, InterruptedException {
         long bytes =
                 order.getShippedFilesSnapshot().isEmpty() ? 0 : 2 * downloads.bytes(order.getShippedFilesSnapshot());

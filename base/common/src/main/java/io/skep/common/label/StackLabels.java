@@ -17,4 +17,9 @@ public final class StackLabels {
     public static String deployedAs(String stack, String service) {
         return stack.isEmpty() ? SINGLE_SERVICE + service : stack;
     }
+
+    /** Returns the name of a stack, or of a service outside any, as commands take it. */
+    public static String appName(String deployedAs) {
+        return deployedAs.startsWith(SINGLE_SERVICE) ? deployedAs.substring(SINGLE_SERVICE.length()) : deployedAs;
+    }
 }

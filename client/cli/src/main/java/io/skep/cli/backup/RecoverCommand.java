@@ -144,9 +144,9 @@ public final class RecoverCommand implements Callable<Integer> {
             return;
         }
 
-        if (restore(api, backup, repository, "").isManager()) {
+        ClusterRestore restore = restore(api, backup, repository, "");
+        if (restore.isManager()) {
             terminal.out().println("This machine manages that cluster already, so only what is missing is restored.");
-            ClusterRestore restore = restore(api, backup, repository, "");
             restore.resume();
             if (plan.lostNode() != null) {
                 restore.finish();

@@ -55,9 +55,7 @@ final class RecoveryPlan {
     }
 
     private static String name(AppBackup app) {
-        return app.getName().startsWith(StackLabels.SINGLE_SERVICE)
-                ? app.getName().substring(StackLabels.SINGLE_SERVICE.length())
-                : app.getName();
+        return StackLabels.appName(app.getName());
     }
 
     private @Nullable Node choose(String hostname, String nodeId, String replaced) throws IOException {

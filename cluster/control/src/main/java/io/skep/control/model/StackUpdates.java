@@ -32,15 +32,8 @@ public final class StackUpdates {
     /** Returns "stack NAME" or "service NAME". */
     public static String title(String stack) {
         return stack.startsWith(StackLabels.SINGLE_SERVICE)
-                ? "service " + stack.substring(StackLabels.SINGLE_SERVICE.length())
+                ? "service " + StackLabels.appName(stack)
                 : "stack " + stack;
-    }
-
-    /** Returns the name of a stack, or of a service outside any. */
-    public static String appName(String stack) {
-        return stack.startsWith(StackLabels.SINGLE_SERVICE)
-                ? stack.substring(StackLabels.SINGLE_SERVICE.length())
-                : stack;
     }
 
     /** Returns the unfinished update of a stack, or null. Takes constant time. */

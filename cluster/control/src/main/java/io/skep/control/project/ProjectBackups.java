@@ -50,18 +50,41 @@ public final class ProjectBackups {
             return series().replace('/', '.');
         }
 
+        private Stream<String> names() {
+            return Stream.of(saved.getName(), saved.getSource(), longName()).distinct();
+        }
+
         public String hostPath() {
             return saved.getSource().startsWith("/") ? saved.getSource() : "";
         }
 
         /** Returns what the record of a volume would say about its backups. */
-        public VolumeRecord asVolume(ClusterState state) {
-            VolumeRecord.Builder volume = VolumeRecord.newBuilder()
-                    .setName(named(state, saved.getName()).size() == 1 ? saved.getName() : longName())
-                    .setBackupReview(saved.getReview());
+        public VolumeRecord asVolume(Names names) {
+            VolumeRecord.Builder volume =
+                    VolumeRecord.newBuilder().setName(names.of(this)).setBackupReview(saved.getReview());
             volume.getLastBackupBuilder()
                     .setSnapshot(saved.getReview().getVerdict().getSnapshot());
             return volume.build();
+        }
+    }
+
+    /** The names under which commands show the data of all projects. */
+    public static final class Names {
+        private final ClusterState state;
+        private final Map<String, Long> counts;
+
+        public Names(ClusterState state) {
+            this.state = state;
+            this.counts = all(state).stream()
+                    .flatMap(ProjectBackups::data)
+                    .flatMap(Data::names)
+                    .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
+        }
+
+        /** Returns the short name, unless a volume of the cluster or other data has it too. */
+        public String of(Data data) {
+            String name = data.saved().getName();
+            return state.volumes().get(name) == null && counts.getOrDefault(name, 0L) == 1 ? name : data.longName();
         }
     }
 
@@ -141,9 +164,7 @@ public final class ProjectBackups {
                 ? List.of()
                 : all(state).stream()
                         .flatMap(ProjectBackups::data)
-                        .filter(data -> List.of(
-                                        data.saved().getName(), data.saved().getSource(), data.longName())
-                                .contains(name))
+                        .filter(data -> data.names().anyMatch(name::equals))
                         .toList();
     }
 
@@ -224,7 +245,8 @@ public final class ProjectBackups {
 
     /** Makes the latest backup of some data the one that later ones are compared with, and returns its ID. */
     public static String accept(ClusterState state, ClusterBackups.Builder backups, Data data) {
-        BackupReview review = BackupRecords.accepted(data.asVolume(state)).getBackupReview();
+        BackupReview review =
+                BackupRecords.accepted(data.asVolume(new Names(state))).getBackupReview();
         require(backups, data.project().getKey()).getDataBuilderList().stream()
                 .filter(each -> each.getName().equals(data.saved().getName()))
                 .forEach(each -> each.setReview(review));

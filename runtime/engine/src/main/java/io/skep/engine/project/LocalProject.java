@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  */
 public record LocalProject(String name, boolean standalone, List<Member> members) {
     /** Ends the name of a standalone container that has the name of a Compose project. */
-    private static final String CLASH_SUFFIX = ".container";
+    public static final String CLASH_SUFFIX = ".container";
 
     /** A container, with the record that it had at that moment. */
     public record Member(ProjectMember place, Container container, ContainerRecord record) {

@@ -169,21 +169,18 @@ public final class VolumeStaging {
                 && VolumeGeneration.appliesTo(existing)
                 && !VolumeGeneration.hasLostData(existing)
                 && !isEmpty(Path.of(existing.getMountpoint()))) {
-            var _ = ExternalData.setAside(
-                    volumes,
-                    existing,
-                    OldData.unused(
-                            OldData.volumeName(request.getName(), suffix),
-                            each -> Files.exists(directory.resolveSibling(each))));
+            var _ = ExternalData.setAside(volumes, existing, keptName(request.getName(), suffix));
         }
         var _ = install(staged, request);
     }
 
     /** Returns an unused name for a volume that keeps replaced data. */
     public String keptName(String name) {
-        return OldData.unused(
-                OldData.volumeName(name, OldData.replacedSuffix()),
-                each -> Files.exists(directory.resolveSibling(each)));
+        return keptName(name, OldData.replacedSuffix());
+    }
+
+    private String keptName(String name, String suffix) {
+        return OldData.unused(OldData.volumeName(name, suffix), each -> Files.exists(directory.resolveSibling(each)));
     }
 
     static void requireValidId(String id) throws IOException {

@@ -97,9 +97,7 @@ final class ImageRestorer {
 
     private void read(Restic restic, List<ResticSnapshot> snapshots, String digest, ArchiveReader reader)
             throws IOException, InterruptedException {
-        ResticSnapshot snapshot = snapshots.reversed().stream()
-                .filter(each -> each.tag().equals(AppSnapshots.imageTag(digest)))
-                .findFirst()
+        ResticSnapshot snapshot = AppSnapshots.findImage(snapshots, digest)
                 .orElseThrow(() -> new IOException("the repository has no snapshot of image " + digest));
         var _ = directories.withStaging(staging -> {
             try (InputStream archive =

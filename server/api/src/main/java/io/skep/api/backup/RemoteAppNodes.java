@@ -10,7 +10,6 @@ import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.RestoredParts;
 import io.skep.backup.app.AppNodes;
 import io.skep.common.json.JsonView;
-import io.skep.common.text.ByteSizes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AppBackup;
@@ -23,8 +22,6 @@ import io.skep.wire.ProjectRestoreOrder;
 import io.skep.wire.SavedPaths;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,8 +39,6 @@ final class RemoteAppNodes implements AppNodes {
     private static final Duration EXPORT_TIMEOUT = Duration.ofHours(2);
 
     /** The staging directory shares its disk with the Raft log and the volumes. */
-    private static final long FREE_BYTES_MIN = 512 << 20;
-
     private final ClusterAccess cluster;
 
     RemoteAppNodes(ClusterAccess cluster) {
@@ -70,16 +65,9 @@ final class RemoteAppNodes implements AppNodes {
         var call = AppBackupCalls.EXPORT_IMAGE
                 .at()
                 .withQuery(new AppBackupCalls.ImageVersion(image.getReference(), image.getDigest()));
-        try (OutputStream out = Files.newOutputStream(file)) {
-            FileStore disk = Files.getFileStore(file);
+        try (OutputStream out = ImageArchiveFile.create(file, "the manager", image.getReference())) {
             var _ = within(EXPORT_TIMEOUT, node, () -> {
-                NodeRequests.download(cluster, node, call, piece -> {
-                    if (disk.getUsableSpace() < FREE_BYTES_MIN) {
-                        throw new IOException("the manager's disk needs room for the image and "
-                                + ByteSizes.format(FREE_BYTES_MIN) + " more");
-                    }
-                    piece.writeTo(out);
-                });
+                NodeRequests.download(cluster, node, call, piece -> piece.writeTo(out));
                 return file;
             });
         }

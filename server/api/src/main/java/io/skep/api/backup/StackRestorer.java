@@ -5,7 +5,6 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.ApiException;
 import io.skep.apitypes.backup.AppRestoreReport;
-import io.skep.backup.app.AppCoverage;
 import io.skep.backup.app.AppSaver;
 import io.skep.backup.app.AppSnapshots;
 import io.skep.backup.app.AppVolumes;
@@ -15,6 +14,7 @@ import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.run.BackupRunner;
 import io.skep.common.image.UpdatedImages;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.service.dependency.ServiceStages;
@@ -111,7 +111,7 @@ final class StackRestorer {
             replace(saved, stack, app, volumes, snapshot.time());
         }
         return new AppRestoreReport(
-                AppCoverage.shortName(stack),
+                StackLabels.appName(stack),
                 "",
                 snapshot.shortId(),
                 snapshot.time().truncatedTo(ChronoUnit.SECONDS),

@@ -70,7 +70,7 @@ final class ProjectInstaller {
                         record.getConfig().getLabelsMap(),
                         record.getHostConfig().getRestartPolicy().getName())
                 .filter(member -> member.project().equals(project)
-                        || (member.standalone() && project.equals(member.project() + ".container")))
+                        || (member.standalone() && project.equals(member.project() + LocalProject.CLASH_SUFFIX)))
                 .isPresent();
     }
 

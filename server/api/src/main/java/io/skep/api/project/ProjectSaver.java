@@ -1,13 +1,13 @@
 package io.skep.api.project;
 
 import io.skep.agent.HostDescription;
+import io.skep.api.backup.ImageArchiveFile;
 import io.skep.backup.app.AppSnapshots;
 import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.label.SkepLabel;
-import io.skep.common.text.ByteSizes;
 import io.skep.engine.Engine;
 import io.skep.engine.project.LocalProject;
 import io.skep.engine.record.ContainerRecord;
@@ -21,12 +21,8 @@ import io.skep.wire.ProjectBackupOrder;
 import io.skep.wire.ProjectRecipe;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeOperation;
-import java.io.BufferedOutputStream;
-import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Comparator;
@@ -55,7 +51,6 @@ import org.slf4j.LoggerFactory;
 final class ProjectSaver {
     private static final Logger LOG = LoggerFactory.getLogger(ProjectSaver.class);
     private static final int ATTEMPTS_MAX = 2;
-    private static final long FREE_BYTES_MIN = 512 << 20;
 
     private final Engine engine;
     private final EngineVolumeJobs jobs;
@@ -186,20 +181,7 @@ final class ProjectSaver {
     /** Not through a pipe: if this daemon were killed, restic would save the truncated archive as complete. */
     private Path export(ProjectRecipe.Image image, Path staging) throws IOException {
         Path archive = staging.resolve("image.tar");
-        FileStore disk = Files.getFileStore(staging);
-        try (OutputStream file = Files.newOutputStream(archive);
-                OutputStream out = new BufferedOutputStream(
-                        new FilterOutputStream(file) {
-                            @Override
-                            public void write(byte[] piece, int offset, int length) throws IOException {
-                                if (disk.getUsableSpace() < FREE_BYTES_MIN) {
-                                    throw new IOException("the node's disk needs room for image " + image.getNames(0)
-                                            + " and " + ByteSizes.format(FREE_BYTES_MIN) + " more");
-                                }
-                                file.write(piece, offset, length);
-                            }
-                        },
-                        1 << 20)) {
+        try (OutputStream out = ImageArchiveFile.create(archive, "the node", image.getNames(0))) {
             engine.images().spares().exportVersion(image.getDigest(), out);
         }
         return archive;

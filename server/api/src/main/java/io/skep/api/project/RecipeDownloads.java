@@ -37,9 +37,7 @@ final class RecipeDownloads {
 
     /** Returns the ID of the snapshot that has an image without a registry. */
     String snapshot(ProjectRecipe.Image image) throws IOException {
-        return snapshots.reversed().stream()
-                .filter(each -> each.tag().equals(AppSnapshots.imageTag(image.getDigest())))
-                .findFirst()
+        return AppSnapshots.findImage(snapshots, image.getDigest())
                 .orElseThrow(() -> lost("image " + image.getNames(0)))
                 .id();
     }

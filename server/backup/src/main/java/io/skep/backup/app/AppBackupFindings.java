@@ -6,6 +6,7 @@ import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.backup.content.BackupWarnings;
+import io.skep.common.label.StackLabels;
 import io.skep.common.text.ShellWords;
 import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
@@ -31,8 +32,9 @@ public final class AppBackupFindings {
         // The names by which commands take the apps that exist, by the keys of their drills.
         Map<String, String> apps = new HashMap<>();
         if (cluster.getBackups().getDrillsCount() > 0) {
-            AppSaver.apps(state).keySet().forEach(stack -> apps.put(stack, AppCoverage.shortName(stack)));
+            AppSaver.apps(state).keySet().forEach(stack -> apps.put(stack, StackLabels.appName(stack)));
         }
+        ProjectBackups.Names names = new ProjectBackups.Names(state);
         for (ProjectBackup record : ProjectBackups.all(state)) {
             if (ProjectBackups.project(state, record)
                     .filter(project -> ProjectBackups.covers(state, project.node()))
@@ -48,7 +50,7 @@ public final class AppBackupFindings {
                             .getSuspicion()
                             .isEmpty())
                     .forEach(
-                            data -> BackupWarnings.finding(data.asVolume(state)).ifPresent(findings::add));
+                            data -> BackupWarnings.finding(data.asVolume(names)).ifPresent(findings::add));
             record.getOmissionsList().stream()
                     .filter(AppBackup.Omission::getBlocksStart)
                     .limit(1)

@@ -58,7 +58,7 @@ public final class AppCoverage {
                             mount.isUnprotected())));
             omissions.addAll(ofSteps(state, services));
             apps.add(new BackupOverview.App(
-                    shortName(name),
+                    StackLabels.appName(name),
                     omissions.stream().noneMatch(AppBackup.Omission::getBlocksStart),
                     volumes.whyApart(name),
                     saved.getImagesList().stream()
@@ -73,9 +73,11 @@ public final class AppCoverage {
                     List.of(),
                     drill(state, name)));
         });
+        ProjectBackups.Names names = new ProjectBackups.Names(state);
         for (Project project : Project.all(state)) {
             if (ProjectBackups.of(state, project).isEmpty()) {
-                apps.add(ofProject(state, ProjectBackup.getDefaultInstance(), project.qualifiedName(), project.node()));
+                apps.add(ofProject(
+                        state, names, ProjectBackup.getDefaultInstance(), project.qualifiedName(), project.node()));
             }
         }
         for (ProjectBackup record : ProjectBackups.all(state)) {
@@ -85,6 +87,7 @@ public final class AppCoverage {
             }
             apps.add(ofProject(
                     state,
+                    names,
                     record,
                     ProjectBackups.qualifiedName(state, record),
                     state.nodes().get(record.getNodeId())));
@@ -92,13 +95,8 @@ public final class AppCoverage {
         return apps;
     }
 
-    /** Returns the name of a stack or of a single service, as commands take it. */
-    public static String shortName(String app) {
-        return app.startsWith(StackLabels.SINGLE_SERVICE) ? app.substring(StackLabels.SINGLE_SERVICE.length()) : app;
-    }
-
     private static BackupOverview.App ofProject(
-            ClusterState state, ProjectBackup record, String name, @Nullable Node node) {
+            ClusterState state, ProjectBackups.Names names, ProjectBackup record, String name, @Nullable Node node) {
         List<AppBackup.Omission> omissions = new ArrayList<>(record.getOmissionsList());
         boolean saved = record.getOutcome().hasSucceededAt();
         if (node != null && !ProjectBackups.covers(state, node)) {
@@ -119,7 +117,7 @@ public final class AppCoverage {
                 omissions.stream().map(AppBackup.Omission::getText).toList(),
                 ProjectBackups.data(record)
                         .map(data -> new BackupOverview.ProjectData(
-                                data.asVolume(state).getName(), data.saved().getSource()))
+                                names.of(data), data.saved().getSource()))
                         .toList(),
                 drill(state, record.getKey()));
     }

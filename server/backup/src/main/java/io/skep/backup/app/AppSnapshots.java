@@ -8,6 +8,7 @@ import io.skep.wire.AppBackup;
 import io.skep.wire.BackupSettings;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,6 +28,13 @@ public final class AppSnapshots {
 
     public static String imageTag(String digest) {
         return IMAGE + digest;
+    }
+
+    /** Returns the newest snapshot of an image. */
+    public static Optional<ResticSnapshot> findImage(List<ResticSnapshot> all, String digest) {
+        return all.reversed().stream()
+                .filter(each -> each.tag().equals(imageTag(digest)))
+                .findFirst();
     }
 
     public static String filesTag(String stack) {
@@ -72,7 +80,11 @@ public final class AppSnapshots {
     /** Returns the serialized {@code SavedPaths} of a snapshot. */
     public static byte[] readFiles(Restic restic, ResticSnapshot snapshot, BackupSettings settings)
             throws IOException, InterruptedException {
-        byte[] content = OwnerEncryption.decrypt(restic.dump(snapshot.id(), FILES_NAME, 2 * FILES_BYTES_MAX), settings);
+        return decrypt(restic.dump(snapshot.id(), FILES_NAME, 2 * FILES_BYTES_MAX), snapshot, settings);
+    }
+
+    static byte[] decrypt(byte[] file, ResticSnapshot snapshot, BackupSettings settings) throws IOException {
+        byte[] content = OwnerEncryption.decrypt(file, settings);
         if (content == null) {
             throw new IOException("snapshot " + snapshot.shortId() + " was encrypted with another password");
         }

@@ -67,11 +67,8 @@ public final class RecipeSnapshots {
 
     public static ProjectRecipe read(Restic restic, ResticSnapshot snapshot, BackupSettings settings)
             throws IOException, InterruptedException {
-        byte[] content = OwnerEncryption.decrypt(restic.dump(snapshot.id(), FILE, BYTES_MAX), settings);
-        if (content == null) {
-            throw new IOException("snapshot " + snapshot.shortId() + " was encrypted with another password");
-        }
-        return ProjectRecipe.parseFrom(content);
+        return ProjectRecipe.parseFrom(
+                AppSnapshots.decrypt(restic.dump(snapshot.id(), FILE, BYTES_MAX), snapshot, settings));
     }
 
     /** Adds the recipes of the data that retention keeps, and the data of all kept recipes. */

@@ -211,8 +211,9 @@ public final class BackupRun {
             ProjectBackups.of(state, project)
                     .filter(_ -> result.error().isEmpty())
                     .ifPresent(record -> {
+                        ProjectBackups.Names names = new ProjectBackups.Names(state);
                         ProjectBackups.data(record)
-                                .forEach(data -> warnings.addAll(BackupWarnings.ofLatest(data.asVolume(state))));
+                                .forEach(data -> warnings.addAll(BackupWarnings.ofLatest(data.asVolume(names))));
                         record.getOmissionsList().stream()
                                 .filter(AppBackup.Omission::getBlocksStart)
                                 .forEach(omission -> warnings.add(

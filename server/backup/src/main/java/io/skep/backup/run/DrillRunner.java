@@ -12,6 +12,7 @@ import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.Times;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -148,7 +149,7 @@ public final class DrillRunner {
         ResticSnapshot snapshot = runner.find(ResticSnapshot.STATE, "", null);
         ClusterState saved = runner.readState(snapshot);
         Optional<BackupOverview.App> coverage = AppCoverage.of(saved, MountCoverage.of(saved)).stream()
-                .filter(app -> app.name().equals(AppCoverage.shortName(stack)))
+                .filter(app -> app.name().equals(StackLabels.appName(stack)))
                 .findFirst();
         if (coverage.isEmpty()) {
             throw new CommandException(

@@ -1,6 +1,7 @@
 package io.skep.control.status.notification;
 
 import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.login.DashboardSite;
 import io.skep.control.data.DataUsers;
 import io.skep.control.model.NodeCapabilities;
@@ -64,7 +65,7 @@ public final class DashboardLinks {
     }
 
     private String app(String stack) {
-        return page("app", StackUpdates.appName(stack));
+        return page("app", StackLabels.appName(stack));
     }
 
     private String page(String view, String name) {

@@ -22,8 +22,14 @@ record DeclaredMount(Path target, String type, String options, Path sourceFile) 
             Set.of("glusterfs", "ceph", "gfs2", "ocfs2", "lustre", "beegfs", "moosefs", "lizardfs", "davfs", "fuse");
 
     /** Returns whether it depends on the network or a FUSE process, and so may be mounted after the engine starts. */
+    boolean isAwaited() {
+        return isSharedType(type) || isShared();
+    }
+
+    /** Returns whether other hosts may have the same files. Only a mounted pool says where its disks are. */
     boolean isShared() {
-        return isSharedType(type) || List.of(options.split(",", -1)).contains("_netdev");
+        return (isSharedType(type) && !type.equals(MergedDisks.TYPE))
+                || List.of(options.split(",", -1)).contains("_netdev");
     }
 
     /** Returns whether a file system type is a network, cluster or FUSE one. */

@@ -2,6 +2,7 @@ package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
 import io.skep.engine.copy.OwnDirectories;
+import io.skep.engine.file.HostMounts;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
@@ -27,16 +28,18 @@ public record HostPath(boolean exists, boolean shared) {
 
     /** Inspects a path. Blocks while its file server does not respond. */
     public static HostPath of(String path) throws IOException {
+        AtomicBoolean shared = new AtomicBoolean();
         try {
             SharedMountGuard.OF_HOST.requireMounted(path);
         } catch (EngineException e) {
             if (e.kind() != EngineException.Kind.UNAVAILABLE) {
                 throw e;
             }
-            return new HostPath(false, true);
+            NetworkShares.runOnPlatformThread(
+                    () -> shared.set(SharedMountGuard.OF_HOST.isDeclaredShared(Path.of(path))));
+            return new HostPath(false, shared.get());
         }
         AtomicBoolean exists = new AtomicBoolean();
-        AtomicBoolean shared = new AtomicBoolean();
         NetworkShares.runOnPlatformThread(() -> {
             exists.set(Files.exists(Path.of(path)));
             shared.set(SharedMountGuard.OF_HOST.isShared(Path.of(path)));
@@ -85,6 +88,11 @@ public record HostPath(boolean exists, boolean shared) {
     /** Resolves the symbolic links in a path, including dangling ones. */
     public static Path resolve(Path path) throws IOException {
         return SharedMountGuard.resolve(path, List.of());
+    }
+
+    /** Returns whether other hosts may have the same files. Blocks while the file system does not respond. */
+    public static boolean isShared(HostMounts.MountInfo mount) throws IOException {
+        return MergedDisks.isShared(mount);
     }
 
     /** Returns whether a file system type is a network, cluster or FUSE one. */

@@ -37,7 +37,7 @@ final class SharedMountGuard {
     void requireMounted(String source) {
         try {
             List<DeclaredMount> shared = DeclaredMount.all(settings).stream()
-                    .filter(DeclaredMount::isShared)
+                    .filter(DeclaredMount::isAwaited)
                     .toList();
             if (shared.isEmpty() || !source.startsWith("/")) {
                 return;
@@ -60,9 +60,24 @@ final class SharedMountGuard {
     /** Returns whether a path, which need not exist, lies in a shared file system. May block on its server. */
     boolean isShared(Path path) throws IOException {
         Path real = resolve(path, List.of());
-        return DeclaredMount.isSharedType(HostMounts.containing(real).type())
+
+        return MergedDisks.isShared(HostMounts.containing(real))
                 || DeclaredMount.all(settings).stream()
                         .anyMatch(mount -> mount.isShared() && real.startsWith(mount.target()));
+    }
+
+    /** Like {@link #isShared}, for a path whose file system is not mounted or does not respond. */
+    boolean isDeclaredShared(Path path) throws IOException {
+        List<DeclaredMount> awaited = DeclaredMount.all(settings).stream()
+                .filter(DeclaredMount::isAwaited)
+                .toList();
+        List<Path> points = awaited.stream().map(DeclaredMount::target).toList();
+        for (DeclaredMount mount : awaited) {
+            if (mount.isShared() && resolve(path, points).startsWith(resolve(mount.target(), points))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static void require(DeclaredMount mount, Path target) throws IOException {

@@ -64,7 +64,7 @@ public final class HostPathReader {
         List<MountInfo> mounts = HostMounts.all();
         MountInfo mount = HostMounts.containing(mounts, real);
         state.setMountPoint(mount.target().toString())
-                .setShared(HostPath.isSharedType(mount.type()))
+                .setShared(HostPath.isShared(mount))
                 .setTemporary(Set.of("tmpfs", "ramfs").contains(mount.type())
                         || mount.source().startsWith("/dev/zram")
                         || (real.startsWith("/tmp") && Path.of("/tmp").startsWith(mount.target())));

@@ -195,6 +195,7 @@ final class NodeSubcommands {
                 set(api, name, "Role", "manager");
                 print(awaitRole(terminal, api, name, "manager"));
             }
+            TwoManagers.warn(terminal, api);
         }
     }
 

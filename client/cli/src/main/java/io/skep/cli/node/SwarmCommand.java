@@ -163,6 +163,7 @@ public final class SwarmCommand implements Runnable {
         protected void run(ApiClient api) throws IOException {
             api.post("/swarm/join", addresses.with(Map.of("JoinToken", token, "RemoteAddrs", List.of(manager))));
             print("This node has joined the cluster.");
+            TwoManagers.warn(terminal, api);
         }
     }
 

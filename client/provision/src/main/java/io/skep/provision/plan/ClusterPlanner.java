@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares the cluster file with what was observed. It does no I/O. */
 public final class ClusterPlanner {
+    public static final String TWO_MANAGERS =
+            "with two managers, the cluster needs both: while one is off, a stack's task that crashes or whose node reboots stays down";
+
     private final Inventory inventory;
     private final Observation observed;
     private final LocalState local;
@@ -73,6 +76,9 @@ public final class ClusterPlanner {
         if (managers % 2 == 0) {
             warnings.add(
                     managers + " managers tolerate no more failures than " + (managers - 1) + "; use an odd number");
+        }
+        if (managers == 2) {
+            warnings.add(TWO_MANAGERS);
         }
         return new ClusterPlan(hosts, observed.failed(), problems, warnings, steps, removals, pool, contexts);
     }

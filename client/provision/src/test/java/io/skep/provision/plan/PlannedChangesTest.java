@@ -34,7 +34,10 @@ final class PlannedChangesTest {
                         "[INSTALL, CONFIGURE, JOIN]", "[INSTALL, CONFIGURE, INIT]", "[INSTALL, CONFIGURE, JOIN]");
         assertThat(plan.steps().values())
                 .containsExactly("set the volume policy to pinned", "write the docker contexts lab and lab-HOST");
-        assertThat(plan.warnings()).containsExactly("2 managers tolerate no more failures than 1; use an odd number");
+        assertThat(plan.warnings())
+                .containsExactly(
+                        "2 managers tolerate no more failures than 1; use an odd number",
+                        "with two managers, the cluster needs both: while one is off, a stack's task that crashes or whose node reboots stays down");
         assertThat(plan.contexts())
                 .isEqualTo(Map.of(
                         "lab",

@@ -42,7 +42,9 @@ public record HostDescription(
     /** Describes the host in its current state. */
     @Override
     public NodeDescription get() {
-        return NodeDescription.newBuilder()
+        NodeDescription.Builder description = NodeDescription.newBuilder();
+        CpuFlags.OF_HOST.ifPresent(description::setCpuFeatures);
+        return description
                 .setHostname(HostMachine.hostname())
                 .setPlatform(platform())
                 .setResources(Resources.newBuilder()

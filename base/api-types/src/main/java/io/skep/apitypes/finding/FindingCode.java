@@ -387,6 +387,10 @@ public enum FindingCode {
     APP_AWAY_FROM_HOME(Category.DATA),
     /** A node keeps files that a failover has left behind or set aside. */
     FAILOVER_FILES_KEPT(Category.DATA),
+    /** A periodic copy has taken over, although something else had changed it. */
+    FAILOVER_COPY_CHANGED(Category.DATA),
+    /** A standby's CPU lacks instructions that the node with the data has. */
+    STANDBY_CPU_LACKS_FEATURES(Category.DATA),
 
     /** A backup or the maintenance of its repository failed. */
     BACKUP_FAILED(Category.BACKUP),

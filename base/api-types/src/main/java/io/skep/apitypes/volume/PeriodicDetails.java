@@ -1,5 +1,6 @@
 package io.skep.apitypes.volume;
 
+import io.skep.apitypes.json.OmitEmpty;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param takingOver whether a failover or the last step of a move is under way
  * @param home after a failover, the node that the data came from; otherwise empty
  * @param kept the files that failovers have left behind or set aside, and those from before it was emptied
+ * @param copyChanges what something else had changed in the copy that last took over
  */
 public record PeriodicDetails(
         long intervalSeconds,
@@ -26,7 +28,8 @@ public record PeriodicDetails(
         @Nullable Instant failedAt,
         boolean takingOver,
         String home,
-        List<Kept> kept) {
+        List<Kept> kept,
+        @OmitEmpty String copyChanges) {
     /**
      * Old data on a node.
      *

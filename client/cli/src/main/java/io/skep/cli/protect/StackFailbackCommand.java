@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
         },
         footer = "skep stack failback shop",
         mixinStandardHelpOptions = true)
-public final class StackFailbackCommand implements Callable<Integer> {
+public class StackFailbackCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
@@ -49,7 +49,7 @@ public final class StackFailbackCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        String stack = target.name(terminal);
+        String stack = resolve(target.daemon(), target.name(terminal));
         CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
         DaemonClient daemon = target.daemon();
         StackTakeover takeover = daemon.api()
@@ -84,5 +84,10 @@ public final class StackFailbackCommand implements Callable<Integer> {
             terminal.printJson(JsonEncoder.object(takeover));
         }
         return 0;
+    }
+
+    /** Returns the stack that a name means. */
+    protected String resolve(DaemonClient daemon, String name) throws IOException {
+        return name;
     }
 }

@@ -9,6 +9,7 @@ import io.skep.apitypes.volume.StackTakeover;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.stack.StackTarget;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.cli.volume.VolumeTasks;
@@ -34,7 +35,7 @@ import picocli.CommandLine.Option;
         },
         footer = "skep stack failover shop",
         mixinStandardHelpOptions = true)
-public final class StackFailoverCommand implements Callable<Integer> {
+public class StackFailoverCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
@@ -62,7 +63,7 @@ public final class StackFailoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        String stack = target.name(terminal);
+        String stack = resolve(target.daemon(), target.name(terminal));
         CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
         StackTakeover takeover = request(stack, null, true);
         if (takeover.moves().isEmpty()) {
@@ -91,6 +92,11 @@ public final class StackFailoverCommand implements Callable<Integer> {
             terminal.printJson(JsonEncoder.object(takeover));
         }
         return 0;
+    }
+
+    /** Returns the stack that a name means. */
+    protected String resolve(DaemonClient daemon, String name) throws IOException {
+        return name;
     }
 
     /** The name of a host path's record means nothing to its owner. */

@@ -13,6 +13,7 @@ import io.skep.apitypes.volume.UsedData;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.stack.StackTarget;
 import io.skep.cli.volume.PeriodicOptions;
@@ -48,7 +49,7 @@ import picocli.CommandLine.Spec;
         },
         footer = {"skep stack protect shop", "skep stack protect shop --every 5m --accept-loss 30m"},
         mixinStandardHelpOptions = true)
-public final class StackProtectCommand implements Callable<Integer> {
+public class StackProtectCommand implements Callable<Integer> {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /** After this long with one status, the command says what is pending. */
@@ -108,7 +109,10 @@ public final class StackProtectCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--off takes no method, no options of copies and no --convert");
         }
-        String stack = target.name(terminal);
+        String stack = resolve(target.daemon(), target.name(terminal));
+        if (!off) {
+            setDefaults(api(), stack, options);
+        }
         CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
         ProtectionDetails result = request(stack, true);
         List<String> directories = directories(result);
@@ -138,6 +142,14 @@ public final class StackProtectCommand implements Callable<Integer> {
         return 0;
     }
 
+    /** Returns the stack that a name means. */
+    protected String resolve(DaemonClient daemon, String name) throws IOException {
+        return name;
+    }
+
+    /** Fills in options whose default is not the cluster's. */
+    protected void setDefaults(ApiClient api, String stack, PeriodicOptions given) throws IOException {}
+
     private ApiClient api() {
         return target.daemon().api();
     }
@@ -149,7 +161,7 @@ public final class StackProtectCommand implements Callable<Integer> {
                 : api().call(StackProtectionRoutes.ENABLE
                         .at(stack)
                         .withQuery(query)
-                        .withBody(options.request(method)));
+                        .withBody(options.request(api(), method)));
     }
 
     /** Returns the host paths that are still to be converted. */

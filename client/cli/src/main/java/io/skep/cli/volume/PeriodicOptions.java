@@ -1,6 +1,11 @@
 package io.skep.cli.volume;
 
 import io.skep.apitypes.volume.ProtectionRequest;
+import io.skep.http.ApiClient;
+import io.skep.http.ManagerFeatures;
+import io.skep.store.FeatureLevel;
+import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -27,11 +32,26 @@ public final class PeriodicOptions {
             description = "Fail over unattended to a periodic copy of at most this age (default: never)")
     private @Nullable String acceptedLoss;
 
+    @Option(
+            names = "--pause",
+            paramLabel = "WHEN",
+            description =
+                    "When a node that is cut off pauses the app: always, or unattended, for only with --accept-loss (default: unattended for skep app protect, otherwise always)")
+    private @Nullable String pause;
+
     public boolean isGiven() {
-        return every != null || standby != null || directory != null || acceptedLoss != null;
+        return every != null || standby != null || directory != null || acceptedLoss != null || pause != null;
     }
 
-    public ProtectionRequest request(@Nullable String method) {
-        return new ProtectionRequest(method, every, standby, directory, acceptedLoss);
+    /** Lets the app be paused only for unattended failovers, unless the user has chosen. */
+    public void pauseOnlyUnattended() {
+        pause = Objects.requireNonNullElse(pause, "unattended");
+    }
+
+    public ProtectionRequest request(ApiClient api, @Nullable String method) throws IOException {
+        if (pause != null) {
+            ManagerFeatures.require(api, FeatureLevel.SAFEGUARDS, "choosing when the app is paused");
+        }
+        return new ProtectionRequest(method, every, standby, directory, acceptedLoss, pause);
     }
 }

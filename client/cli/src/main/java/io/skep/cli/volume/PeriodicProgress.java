@@ -7,6 +7,7 @@ import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.ResponseText;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,6 +51,10 @@ public final class PeriodicProgress {
                                     + "\nThe cluster keeps trying; see skep status."
                             : "the failover was given up, and the data stays on node " + printable(last.primary())
                                     + ": " + printable(last.message()));
+        }
+        if (last.periodic() != null && !last.periodic().copyChanges().isEmpty()) {
+            ResponseText.printWarnings(
+                    terminal, List.of(last.periodic().copyChanges() + "; check that file, and those around it"));
         }
     }
 

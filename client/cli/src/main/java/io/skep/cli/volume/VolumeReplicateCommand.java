@@ -120,7 +120,7 @@ final class VolumeReplicateCommand implements Callable<Integer> {
                     ? daemon.api()
                             .call(VolumeReplicationRoutes.ENABLE_PERIODIC
                                     .at(name)
-                                    .withBody(periodic.request(method)))
+                                    .withBody(periodic.request(daemon.api(), method)))
                     : daemon.api().call(change.at(name));
         }
         if (detach || forgetKept) {

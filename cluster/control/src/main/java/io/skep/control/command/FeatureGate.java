@@ -25,6 +25,7 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.CAConfig;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeServices;
+import io.skep.wire.ChangeStackProtection;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Cluster;
@@ -80,6 +81,7 @@ public final class FeatureGate {
     private record Feature(String name, int level) {}
 
     private static final Feature PROXY = new Feature("the HTTPS proxy", FeatureLevel.APPLICATIONS);
+    private static final Feature OPTIONAL_PAUSE = new Feature("protection without pausing", FeatureLevel.SAFEGUARDS);
     private static final Feature REPLICATION = new Feature("a replicated volume", FeatureLevel.OBSERVED_APPS);
 
     private static final Feature CREDENTIAL_NAME = new Feature("a credential's name", FeatureLevel.DATA_ACTIVITIES);
@@ -176,10 +178,7 @@ public final class FeatureGate {
                         ? new Feature("running a command with another spec", FeatureLevel.DATA_ACTIVITIES)
                         : new Feature("skep run", FeatureLevel.OBSERVED_APPS);
             case CHANGE_ACKNOWLEDGEMENTS -> new Feature("acknowledging a finding", FeatureLevel.DATA_ACTIVITIES);
-            case CHANGE_STACK_PROTECTION ->
-                command.getChangeStackProtection().hasDisable()
-                        ? null
-                        : new Feature("protecting a stack", FeatureLevel.DATA_ACTIVITIES);
+            case CHANGE_STACK_PROTECTION -> of(command.getChangeStackProtection());
             case CHANGE_ACTIVITY ->
                 command.getChangeActivity().hasBegin()
                         ? new Feature("registering an operation on data", FeatureLevel.DATA_ACTIVITIES)
@@ -366,11 +365,20 @@ public final class FeatureGate {
                 : new Feature("a node policy", FeatureLevel.VOLUMES);
     }
 
+    private static @Nullable Feature of(ChangeStackProtection change) {
+        if (change.getEnable().getPausesOnlyUnattended()) {
+            return OPTIONAL_PAUSE;
+        }
+        return change.hasDisable() ? null : new Feature("protecting a stack", FeatureLevel.DATA_ACTIVITIES);
+    }
+
     private static @Nullable Feature of(UpdateVolume change) {
         if (change.hasReplicate()) {
             return REPLICATION;
         } else if (change.hasRepairFrom()) {
             return new Feature("repairing a volume", FeatureLevel.DATA_ACTIVITIES);
+        } else if (change.getPeriodic().getEnable().getPausesOnlyUnattended()) {
+            return OPTIONAL_PAUSE;
         } else if (change.getPeriodic().hasEnable()) {
             return new Feature("a periodic copy", FeatureLevel.DATA_ACTIVITIES);
         } else if (change.getRename().hasSetAside()) {

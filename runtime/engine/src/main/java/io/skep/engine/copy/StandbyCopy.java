@@ -2,6 +2,7 @@ package io.skep.engine.copy;
 
 import com.google.protobuf.ByteString;
 import io.skep.engine.record.StandbyCopyRecord;
+import io.skep.engine.record.StandbyCopyRecord.DamageExtent;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class StandbyCopy {
     /** The trees and their sizes by the names of their roots, and the label of the last pass that changed them. */
     public record Contents(ByteString label, SortedMap<String, Path> trees, Map<String, TreeSize> sizes) {}
+
+    /** How the copy differs from its last pass. The text names one file. */
+    public record Damage(DamageExtent extent, String text) {}
 
     /** Has the last word on a pass that changes the copy. */
     @FunctionalInterface
@@ -130,13 +134,30 @@ public final class StandbyCopy {
     /** Returns the copy; empty before the first commit, and while it is known to be damaged. */
     public Optional<Contents> complete() throws IOException {
         StandbyLedger ledger = recover();
+        return ledger.record().getDamage().isEmpty() ? contents(ledger) : Optional.empty();
+    }
+
+    /** Returns the copy, whether or not it is damaged; empty before the first commit. */
+    public Optional<Contents> committed() throws IOException {
+        return contents(recover());
+    }
+
+    /** Returns the damage that a pass or {@link #verify} has found. */
+    public Optional<Damage> damage() throws IOException {
+        StandbyCopyRecord record = recover().record();
+        return record.getDamage().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Damage(record.getDamageExtent(), record.getDamage()));
+    }
+
+    private static Optional<Contents> contents(StandbyLedger ledger) throws IOException {
         SortedMap<String, Path> trees = new TreeMap<>();
         Map<String, TreeSize> sizes = new TreeMap<>();
         for (StandbyRoot root : ledger.committedRoots()) {
             trees.put(root.name(), root.tree());
             sizes.put(root.name(), root.size());
         }
-        return trees.isEmpty() || !ledger.record().getDamage().isEmpty()
+        return trees.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Contents(ledger.record().getLabel(), trees, sizes));
     }

@@ -2,6 +2,7 @@ package io.skep.engine.copy;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.skep.engine.record.StandbyCopyRecord;
+import io.skep.engine.record.StandbyCopyRecord.DamageExtent;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
 import java.io.IOException;
@@ -121,7 +122,8 @@ final class StandbyLedger {
                 next.removeRoots(root.name());
             } else if (root.record().getRoundsCount() > 0) {
                 if (!root.apply(neededBytes)) {
-                    next.setDamage(root.tree() + " differs from what the source has sent");
+                    next.setDamage(root.tree() + " differs from what the source has sent")
+                            .clearDamageExtent();
                 }
                 next.putRoots(
                         root.name(), root.record().toBuilder().clearRounds().build());
@@ -146,16 +148,31 @@ final class StandbyLedger {
                 // They are changes to another tree.
                 discardRounds(root);
             }
-            if (isNews) {
-                String path = inspection.firstChange().isEmpty() ? TrackedTree.NAME : inspection.firstChange();
-                save(record.toBuilder()
-                        .setDamage(TreePaths.quote(path) + " in " + root.directory()
-                                + " was changed or deleted on the standby"));
+            if (damaged) {
+                recordDamage(root, inspection, isNews);
             }
         }
         if (intact) {
-            save(record.toBuilder().clearDamage());
+            save(record.toBuilder().clearDamage().clearDamageExtent());
         }
         return found;
+    }
+
+    /** An inspection sees only what has changed since the one before, so the worst finding stays. */
+    private void recordDamage(StandbyRoot root, StandbyRoot.Inspection inspection, boolean isNews) throws IOException {
+        boolean content = !inspection.firstChange().isEmpty();
+        String path = content ? inspection.firstChange() : inspection.firstMetadata();
+        DamageExtent extent = path.isEmpty() || (content && !inspection.hasFiles())
+                ? DamageExtent.UNUSABLE
+                : content ? DamageExtent.CONTENT : DamageExtent.METADATA;
+        if (isNews || (!path.isEmpty() && extent.getNumber() < record.getDamageExtentValue())) {
+            save(record.toBuilder()
+                    .setDamageExtent(extent)
+                    .setDamage(TreePaths.quote(path.isEmpty() ? TrackedTree.NAME : path) + " in " + root.directory()
+                            + (extent == DamageExtent.METADATA
+                                    ? " got another owner, mode or time"
+                                    : " was changed or deleted")
+                            + " on the standby"));
+        }
     }
 }

@@ -29,9 +29,10 @@ record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
     /**
      * What the tree holds.
      *
-     * @param firstChange a path that has changed since the inspection before, or empty
+     * @param firstChange a path whose content has changed since the inspection before, or empty
+     * @param firstMetadata likewise, one whose metadata has
      */
-    record Inspection(ByteString digest, boolean hasFiles, String firstChange) {}
+    record Inspection(ByteString digest, boolean hasFiles, String firstChange, String firstMetadata) {}
 
     Path tree() {
         return directory.resolve(TrackedTree.NAME);
@@ -107,6 +108,7 @@ record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
     Inspection inspect(Predicate<ByteString> names) throws IOException {
         try (TrackedTree tracked = track()) {
             StringBuilder first = new StringBuilder();
+            StringBuilder metadata = new StringBuilder();
             if (tracked.findChanges(STABLE, names)) {
                 tracked.store().retain(List.of(tracked.manifest().stored()));
                 try (TreeManifest next = tracked.store().create()) {
@@ -121,6 +123,9 @@ record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
                                                 .getHardLinkTo()
                                                 .isEmpty()) {
                                     first.append(TreePaths.decode(RoundJournal.path(change)));
+                                } else if (metadata.isEmpty() && change.hasMetadata()) {
+                                    metadata.append(TreePaths.decode(
+                                            change.getMetadata().getPath()));
                                 }
                             },
                             _ -> {});
@@ -129,7 +134,7 @@ record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
             }
             tracked.store().retain(List.of(tracked.manifest().stored()));
             return new Inspection(
-                    tracked.manifest().digest(), tracked.manifest().hasFiles(), first.toString());
+                    tracked.manifest().digest(), tracked.manifest().hasFiles(), first.toString(), metadata.toString());
         }
     }
 

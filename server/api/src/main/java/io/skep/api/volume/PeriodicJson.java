@@ -59,7 +59,8 @@ final class PeriodicJson {
                                 kept.getLocation(),
                                 kept.getNewerFiles(),
                                 kept.getNewerNamesList()))
-                        .toList());
+                        .toList(),
+                volume.getPeriodic().getCopyChanges());
     }
 
     static @Nullable Long acceptedLossSeconds(VolumeRecord volume) {

@@ -70,6 +70,7 @@ final class StackProtectionEndpoints {
         ProtectionOptions.set(settings, "standby", request.standby());
         ProtectionOptions.set(settings, "standby-dir", request.standbyDir());
         ProtectionOptions.set(settings, "accept-loss", request.acceptLoss());
+        ProtectionOptions.set(settings, "pause", request.pause());
         return settings.build();
     }
 

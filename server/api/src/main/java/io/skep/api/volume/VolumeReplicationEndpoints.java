@@ -50,8 +50,10 @@ final class VolumeReplicationEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         PeriodicSettings wish =
                 require(state, ClusterVolumeEndpoints.name(call)).getPeriodicWish();
-        ProtectionSettings.Builder present =
-                ProtectionSettings.newBuilder().setStandby(wish.getStandbyId()).setDirectory(wish.getDirectory());
+        ProtectionSettings.Builder present = ProtectionSettings.newBuilder()
+                .setStandby(wish.getStandbyId())
+                .setDirectory(wish.getDirectory())
+                .setPausesOnlyUnattended(wish.getPausesOnlyUnattended());
         if (wish.hasInterval()) {
             present.setInterval(wish.getInterval());
         }

@@ -1,5 +1,6 @@
 package io.skep.control.data.move;
 
+import io.skep.control.data.volume.CpuShortfall;
 import io.skep.control.data.volume.DataArchitecture;
 import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.VolumeRecords;
@@ -43,6 +44,8 @@ public final class MoveTargets {
         Stream.ofNullable(DataArchitecture.warning(state, move.getSourceId(), move.getTargetId()))
                 .forEach(warnings::add);
         if (target != null && volumes.stream().anyMatch(VolumeRecords::isMoving)) {
+            Stream.ofNullable(CpuShortfall.of(state, move.getSourceId(), target.getId()))
+                    .forEach(warnings::add);
             VolumeGroups groups = new VolumeGroups(state);
             warnings.addAll(new MoveTargets(state, groups.smallest(volumes), groups, check).drawbacks(target));
         }

@@ -101,6 +101,12 @@ public record MethodChoice(Method method, String reason) {
                             : exclusion(state, volume, capable.getFirst())));
         } else if (settings.getMethod() == Method.PERIODIC) {
             return periodic("");
+        } else if (settings.getMethod() == Method.AUTO
+                && settings.getPausesOnlyUnattended()
+                && !settings.hasAcceptedLoss()
+                && !volume.getProtection().hasConverted()) {
+            return periodic(
+                    "a synchronous volume pauses the app while its node is cut off; to allow that, use --method sync");
         }
         List<Node> present = standbys.stream()
                 .filter(node -> isStandbyOfStack(state, volume.getStack(), owner.getId(), node))

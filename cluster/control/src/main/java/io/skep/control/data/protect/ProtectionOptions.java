@@ -67,9 +67,10 @@ public final class ProtectionOptions {
                                     || DurationText.parse(value).isZero()
                             ? settings.clearAcceptedLoss()
                             : settings.setAcceptedLoss(ProtoTimes.toProto(DurationText.parse(value)));
+                case "pause" -> settings.setPausesOnlyUnattended(pausesOnlyUnattended(value));
                 default ->
                     throw new IllegalArgumentException(
-                            "the options are method, every, standby, standby-dir and accept-loss");
+                            "the options are method, every, standby, standby-dir, accept-loss and pause");
             };
         } catch (IllegalArgumentException e) {
             throw new CommandException(
@@ -84,6 +85,14 @@ public final class ProtectionOptions {
             case "sync" -> Method.SYNC;
             case "periodic" -> Method.PERIODIC;
             default -> throw new IllegalArgumentException("expected auto, sync or periodic");
+        };
+    }
+
+    private static boolean pausesOnlyUnattended(String value) {
+        return switch (value) {
+            case "", "always" -> false;
+            case "unattended" -> true;
+            default -> throw new IllegalArgumentException("expected always or unattended");
         };
     }
 
@@ -118,7 +127,8 @@ public final class ProtectionOptions {
         Node standby = standby(state, settings);
         PeriodicSettings.Builder periodic = PeriodicSettings.newBuilder()
                 .setStandbyId(standby == null ? "" : standby.getId())
-                .setDirectory(settings.getDirectory());
+                .setDirectory(settings.getDirectory())
+                .setPausesOnlyUnattended(settings.getPausesOnlyUnattended());
         if (settings.hasInterval()) {
             periodic.setInterval(settings.getInterval());
         }

@@ -299,6 +299,10 @@ public final class Failover {
                 : "the periodic copy lacks the writes since " + PeriodicCopies.time(PeriodicCopies.copy(first)) + "; "
                         + primary + " keeps its newer files";
         details.addAll(0, List.of("node " + primary + " " + cause, loss));
+        String changes = PeriodicCopies.set(first).getTakeover().getCopyChanges();
+        if (!changes.isEmpty()) {
+            details.add(changes);
+        }
         NotificationOutbox.announce(
                 transaction,
                 now,

@@ -80,7 +80,8 @@ public final class PeriodicCommands {
                 (volume.getPeriodic().hasSet() ? require(state, volume) : new PeriodicSet(List.of(volume)))
                         .edit(
                                 transaction,
-                                (member, next) -> next.clearKept()
+                                (member, next) -> next.clearCopyChanges()
+                                        .clearKept()
                                         .addAllKept(member.getPeriodic().getKeptList().stream()
                                                 .filter(PeriodicOperations::isAwaited)
                                                 .toList()));
@@ -156,6 +157,7 @@ public final class PeriodicCommands {
         ClusterState state = transaction.state();
         PeriodicSet set = require(state, volume);
         if (set.shared().hasTakeover()) {
+            Takeovers.request(transaction, set);
             return;
         }
         VolumeGroup group = Failover.group(state, volume);

@@ -22,14 +22,19 @@ final class PeriodicMembership {
     private PeriodicMembership() {}
 
     /** Takes a volume out of a set that it no longer belongs to, and forgets what was on removed nodes. */
-    static void tidy(Transaction transaction, VolumeRecord volume, Predicate<Instant> isDue) {
+    static void tidy(Transaction transaction, VolumeRecord stored, Predicate<Instant> isDue) {
         ClusterState state = transaction.state();
+        VolumeRecord volume = HomeSuccession.follow(state, stored);
         PeriodicSetState set = PeriodicCopies.set(volume);
         boolean departed = volume.getPeriodic().hasSet() && !set.getSourceId().equals(volume.getNodeId());
         PeriodicCopies.put(
                 transaction, PeriodicCopies.with(departed ? Holds.release(volume, set.getId()) : volume, next -> {
                     if (volume.getReplication().getRemoving()) {
-                        next.clearCopy().clearAbandoned().clearKept().clearHomeId();
+                        next.clearCopy()
+                                .clearAbandoned()
+                                .clearKept()
+                                .clearHomeId()
+                                .clearHome();
                     } else if (next.hasCopy()
                             && (departed ? !wasMoved(volume) : next.getEmptied() && !PeriodicCopies.isActive(volume))) {
                         next.addAbandoned(next.getCopy()).clearCopy();
@@ -42,7 +47,8 @@ final class PeriodicMembership {
                                 .clearMembers()
                                 .clearPass()
                                 .clearEmptied()
-                                .clearEmptyAccepted();
+                                .clearEmptyAccepted()
+                                .clearCopyChanges();
                     }
                     forgetNodes(state, volume, next);
                     if (next.getRetiredCount() == 0
@@ -101,6 +107,9 @@ final class PeriodicMembership {
                                 : exists)
                         .test(kept.getNodeId()))
                 .forEach(next::addKept);
+        if (before.getHomeId().equals(volume.getNodeId())) {
+            next.clearHome();
+        }
         if (!isOther.test(before.getHomeId())) {
             next.clearHomeId();
         }

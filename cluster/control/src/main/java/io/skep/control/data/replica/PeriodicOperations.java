@@ -34,6 +34,7 @@ public final class PeriodicOperations {
     private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
     private static final int NAMES_MAX = 20;
     private static final int NAME_CHARS_MAX = 300;
+    private static final int CHANGES_CHARS_MAX = 1000;
 
     private PeriodicOperations() {}
 
@@ -146,7 +147,8 @@ public final class PeriodicOperations {
         }
         String nodeId = copy.getLocation().getNodeId();
         PeriodicOrder.Builder order = about(copy, order(state, set.first(), Role.INSTALL, set.sourceId()))
-                .addAllReplace(set.names(volume -> isReplaceable(volume, nodeId)));
+                .addAllReplace(set.names(volume -> isReplaceable(volume, nodeId)))
+                .setAcceptChanges(takeover.getRequested());
         set.volumes()
                 .forEach(volume -> order.putLabels(
                         volume.getName(),
@@ -269,6 +271,11 @@ public final class PeriodicOperations {
                                 .map(ControlCharacters::escape)
                                 .toList()))
                 .toList();
+    }
+
+    static String copyChanges(VolumeReport report) {
+        String text = report.getPeriodic().getCopyChanges();
+        return ControlCharacters.escape(text.substring(0, Math.min(text.length(), CHANGES_CHARS_MAX)));
     }
 
     /** Returns whether old data is where the current data would be, if its node were the owner. */

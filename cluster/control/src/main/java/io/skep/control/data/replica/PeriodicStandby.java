@@ -156,9 +156,11 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
 
     /** If the loss of one node also lost the quorum, a lease would stop the app, or could never lead to a failover. */
     private String guardId() {
-        return Stream.of(set.sourceId(), holderId())
-                        .map(state.nodes()::get)
-                        .allMatch(node -> node != null && !Nodes.isLost(state, node.getId()) && !wouldEndQuorum(node))
+        return set.volumes().stream().anyMatch(PeriodicCopies::mayPause)
+                        && Stream.of(set.sourceId(), holderId())
+                                .map(state.nodes()::get)
+                                .allMatch(node ->
+                                        node != null && !Nodes.isLost(state, node.getId()) && !wouldEndQuorum(node))
                 ? holderId()
                 : "";
     }

@@ -57,6 +57,21 @@ final class Takeovers {
         set.editShared(transaction, next -> next.getTakeoverBuilder().setPhase(phase));
     }
 
+    /** Repeats a failed installation at once, now that the owner has asked for the failover. */
+    static void request(Transaction transaction, PeriodicSet set) {
+        PeriodicTakeover takeover = set.shared().getTakeover();
+        if (!takeover.getRequested() && takeover.getMoveId().isEmpty() && !takeover.getSourceUp()) {
+            // An attempt that is under way has the former order. The new epoch replaces it.
+            boolean repeat = takeover.getPhase() == Phase.INSTALLING;
+            set.editShared(
+                    transaction,
+                    next -> next.setEpoch(next.getEpoch() + (repeat ? 1 : 0))
+                            .getTakeoverBuilder()
+                            .setRequested(true)
+                            .setAttempt(set.shared().getFailures()));
+        }
+    }
+
     /** Applies the standby's report on the installation. */
     static void report(Transaction transaction, Instant now, PeriodicSet set, VolumeReport report) {
         if (report.getState() == VolumeReport.State.FAILED) {
@@ -67,7 +82,8 @@ final class Takeovers {
                         .clearError()
                         .clearFailures()
                         .getTakeoverBuilder()
-                        .setPhase(Phase.INSTALLED);
+                        .setPhase(Phase.INSTALLED)
+                        .setCopyChanges(PeriodicOperations.copyChanges(report));
                 for (KeptFiles.Builder kept : PeriodicOperations.kept(volume, report)) {
                     if (!PeriodicOperations.relocate(volume, next, kept)) {
                         next.addKept(kept);

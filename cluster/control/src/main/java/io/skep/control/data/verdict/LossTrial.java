@@ -3,6 +3,7 @@ package io.skep.control.data.verdict;
 import io.skep.apitypes.balance.LossForecast.AppOutcome;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.replica.Failover;
+import io.skep.control.data.volume.CpuShortfall;
 import io.skep.control.data.volume.DataArchitecture;
 import io.skep.control.data.volume.MountStorage;
 import io.skep.control.data.volume.PeriodicCopies;
@@ -299,6 +300,7 @@ final class LossTrial {
                 doubt(target, service, volumes),
                 asOf);
         List<MountStorage> left = SingleCopy.unpinned(state, service, task);
+        String shortfall = volumes.isEmpty() ? null : CpuShortfall.of(state, lost.getId(), targetId);
         String manual = failovers.stream()
                 .filter(each -> !each.unattended())
                 .map(Failover.Outlook::whyManual)
@@ -319,13 +321,16 @@ final class LossTrial {
         } else if (manual != null) {
             return returns.with(
                     AppOutcome.RETURNS_AFTER_COMMAND,
-                    reason + ", after a command, because " + manual,
+                    reason + ", after a command, because " + manual + (shortfall == null ? "" : "; " + shortfall),
                     PeriodicCopies.failoverCommand(state, volumes.getFirst()));
         } else if (risk != null && MountStorage.takesDataAlong(state, task)) {
             return returns.with(
                     AppOutcome.RETURNS,
                     (asOf == null ? "on " + name : reason) + "; " + risk,
                     "constrain the service to one architecture");
+        } else if (shortfall != null) {
+            return returns.with(
+                    AppOutcome.RETURNS, reason + "; " + shortfall, "if it needs that, choose another standby");
         }
         return returns;
     }

@@ -9,6 +9,7 @@ import io.skep.common.text.ShellWords;
 import io.skep.common.volume.OldDataAdvice;
 import io.skep.control.data.replica.Failover;
 import io.skep.control.data.replica.PeriodicStatus;
+import io.skep.control.data.volume.CpuShortfall;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
@@ -67,6 +68,7 @@ public final class ProtectionFindings {
                     .forEach(kept -> all.addEmptied(volume, kept));
         }
         all.addKept(copied);
+        visible.volumes().values().stream().filter(PeriodicCopies::usesStandby).forEach(all::addCpuShortfall);
         visible.nodes().values().forEach(node -> all.addUnready(visible, node));
         return List.copyOf(all.findings.values());
     }
@@ -115,6 +117,23 @@ public final class ProtectionFindings {
                                     new Hint(
                                             "or fail over, without the writes since " + copyTime(volume),
                                             PeriodicCopies.failoverCommand(state, volume)))));
+        }
+    }
+
+    private void addCpuShortfall(VolumeRecord volume) {
+        String standbyId = PeriodicCopies.standbyId(volume);
+        String shortfall = CpuShortfall.of(state, volume.getNodeId(), standbyId);
+        if (shortfall != null) {
+            add(
+                    "cpu " + standbyId,
+                    new Finding(
+                            FindingCode.STANDBY_CPU_LACKS_FEATURES,
+                            Severity.NOTICE,
+                            subject(volume),
+                            "a failover may not start it: " + shortfall,
+                            new Hint(
+                                    "if it has such a program, choose another standby; a virtual machine may only need the CPU type \"host\"",
+                                    "")));
         }
     }
 
@@ -182,6 +201,19 @@ public final class ProtectionFindings {
                                     volume.getStack().isEmpty()
                                             ? "skep volume move " + name + " --to " + ShellWords.quote(home)
                                             : "skep stack failback " + ShellWords.quote(volume.getStack()))));
+        }
+        if (!volume.getPeriodic().getCopyChanges().isEmpty()) {
+            add(
+                    "changed copy",
+                    new Finding(
+                            FindingCode.FAILOVER_COPY_CHANGED,
+                            Severity.WARNING,
+                            subject(volume),
+                            "it has failed over to a copy that was not as its last pass had left it: "
+                                    + volume.getPeriodic().getCopyChanges(),
+                            new Hint(
+                                    "check that file, and those around it; then end this finding",
+                                    "skep volume replicate " + name + " --forget-kept")));
         }
         for (CompleteCopy copy : volume.getPeriodic().getAbandonedList()) {
             String node = VolumeRecords.nodeName(state, copy.getLocation().getNodeId());

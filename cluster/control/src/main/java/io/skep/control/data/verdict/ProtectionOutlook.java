@@ -7,6 +7,7 @@ import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.protect.ProtectionScope;
 import io.skep.control.data.replica.Failover;
 import io.skep.control.data.replica.Standbys;
+import io.skep.control.data.volume.CpuShortfall;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.data.volume.VolumePlacement;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -166,6 +168,18 @@ public final class ProtectionOutlook {
             notes.add(
                     "the accepted loss does not cover the interval and the time to notice a lost node, so a failover will at times wait for your command");
         }
+        if (!periodic.isEmpty() && periodic.stream().noneMatch(PeriodicCopies::mayPause)) {
+            notes.add(
+                    "its periodic copies do not pause it while its node is cut off, so a failover needs that node switched off, and --node-is-off");
+        }
+        volumes.stream()
+                .filter(volume -> standbys.containsKey(volume.getName()))
+                .flatMap(volume -> Stream.ofNullable(CpuShortfall.of(
+                        state,
+                        volume.getNodeId(),
+                        Objects.requireNonNull(standby(volume)).getId())))
+                .distinct()
+                .forEach(notes::add);
         quorumNodes()
                 .forEach(node -> notes.add("node " + DisplayFormat.name(node)
                         + " is needed for the quorum, so no failover is unattended, and after its loss you must"

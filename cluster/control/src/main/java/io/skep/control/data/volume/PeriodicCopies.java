@@ -99,6 +99,15 @@ public final class PeriodicCopies {
         return wish.hasInterval() ? ProtoTimes.duration(wish.getInterval()) : INTERVAL_DEFAULT;
     }
 
+    /**
+     * Returns whether the owner lets a node pause the writers when it is cut off, so that a failover needs no
+     * confirmation.
+     */
+    public static boolean mayPause(VolumeRecord volume) {
+        PeriodicSettings wish = volume.getPeriodicWish();
+        return !wish.getPausesOnlyUnattended() || wish.hasAcceptedLoss();
+    }
+
     /** Returns whether a whole pass has been missed. */
     public static boolean isOverdue(VolumeRecord volume, Instant now) {
         return hasCopy(volume)
@@ -267,7 +276,12 @@ public final class PeriodicCopies {
         boolean leavesHome = homeId.isEmpty() && !copy(volume).getLocation().getHome();
         return with(
                 VolumeRecords.withOwner(state, Holds.release(volume, set(volume).getId()), standby, now), next -> {
-                    next.clearSet().clearPass().clearCopy().clearEmptied().clearEmptyAccepted();
+                    next.clearSet()
+                            .clearPass()
+                            .clearCopy()
+                            .clearEmptied()
+                            .clearEmptyAccepted()
+                            .setCopyChanges(set(volume).getTakeover().getCopyChanges());
                     next.getSetBuilder()
                             .setId(id)
                             .setSourceId(standby.getId())
@@ -276,9 +290,14 @@ public final class PeriodicCopies {
                             .setNodeId(volume.getNodeId())
                             .setHome(leavesHome);
                     if (homeId.equals(standby.getId())) {
-                        next.clearHomeId();
+                        next.clearHomeId().clearHome();
+                    } else if (homeId.isEmpty() && temporary) {
+                        next.setHomeId(volume.getNodeId())
+                                .getHomeBuilder()
+                                .setName(VolumeRecords.ownerName(state, volume))
+                                .setDistinctUntil(copy(volume).getAsOf());
                     } else {
-                        next.setHomeId(homeId.isEmpty() && temporary ? volume.getNodeId() : homeId);
+                        next.setHomeId(homeId);
                     }
                 });
     }

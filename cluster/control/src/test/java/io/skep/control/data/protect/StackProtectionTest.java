@@ -235,6 +235,18 @@ final class StackProtectionTest {
     }
 
     @Test
+    void withoutPausingOnlyARequestMakesAVolumeSynchronous() {
+        nodes.deploy("db", "pinned", "data");
+        ProtectionSettings.Builder settings = ProtectionSettings.newBuilder().setPausesOnlyUnattended(true);
+        nodes.run(command(ChangeStackProtection.newBuilder().setEnable(settings)));
+        assertThat(volume("data").hasPeriodicWish()).isTrue();
+        assertThat(PeriodicCopies.mayPause(volume("data"))).isFalse();
+
+        nodes.run(command(ChangeStackProtection.newBuilder().setEnable(settings.setMethod(Method.SYNC))));
+        assertThat(volume("data").getReplication().getWanted()).isTrue();
+    }
+
+    @Test
     void aLaterVolumeIsReplicatedFromItsFirstTaskOn() {
         nodes.deploy("web", "pinned");
         protect(Method.AUTO);

@@ -11,6 +11,7 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.verdict.ProtectionFindings;
+import io.skep.control.data.verdict.ProtectionOutlook;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.RestoredVolumes;
@@ -23,8 +24,10 @@ import io.skep.wire.ChangePeriodicCopy;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.DataUse;
+import io.skep.wire.KeptFiles;
 import io.skep.wire.Mount;
 import io.skep.wire.MoveVolume;
+import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PeriodicOrder;
@@ -377,6 +380,137 @@ final class PeriodicFailoverTest {
         nodes.run("photos", change -> change.getFailOverBuilder().setSourceIsOff(true));
         nodes.settle();
         assertThat(nodes.replicas.nodesOf("web")).containsExactly("b");
+    }
+
+    @Test
+    void withoutPausingThereIsNoLeaseUntilALossIsAccepted() {
+        protect(PeriodicCluster.manual().setPausesOnlyUnattended(true));
+        assertThat(nodes.operations(Role.HOLD_LEASE)).isEmpty();
+
+        nodes.enable(PeriodicCluster.unattended().setPausesOnlyUnattended(true), "data", "photos");
+        nodes.settle();
+        assertThat(outlook().unattended()).isTrue();
+
+        // Data that shares the set, and keeps the earlier setting.
+        nodes.enable(PeriodicCluster.manual(), "data");
+        nodes.enable(PeriodicCluster.manual().setPausesOnlyUnattended(true), "photos");
+        assertThat(nodes.operations(Role.HOLD_LEASE)).hasSize(1);
+
+        nodes.enable(PeriodicCluster.manual().setPausesOnlyUnattended(true), "data");
+        assertThat(nodes.operations(Role.HOLD_LEASE)).isEmpty();
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        assertThat(failOver()).contains("--node-is-off");
+    }
+
+    private void join(String id, String hostname) {
+        nodes.cluster.advance(Duration.ofSeconds(1));
+        Node.Builder node = ReplicatedCluster.worker(id);
+        node.getDescriptionBuilder().setHostname(hostname);
+        nodes.cluster.change(transaction -> transaction.put(Kind.NODE, node.build()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"before the failover", "after the failover", "after its removal"})
+    void homeIsTheMachineUnderAnyId(String rejoins) {
+        protect(PeriodicCluster.manual());
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        if (rejoins.equals("before the failover")) {
+            join("a2", "host-a");
+        }
+        assertThat(failOver()).isNull();
+        nodes.settle();
+        if (rejoins.equals("after its removal")) {
+            nodes.cluster.change(transaction -> transaction.remove(Kind.NODE, "a"));
+        }
+        if (!rejoins.equals("before the failover")) {
+            join("a2", "host-a");
+        }
+        nodes.settle();
+        assertThat(nodes.volume("photos").getPeriodic().getKeptList())
+                .extracting(KeptFiles::getNodeId)
+                .isEqualTo(rejoins.equals("after its removal") ? List.of() : List.of("a2"));
+
+        nodes.run("photos", change -> change.setFailBack(true));
+        nodes.settle();
+
+        assertThat(nodes.replicas.nodesOf("web")).containsExactly("a2");
+        assertThat(PeriodicCopies.isAway(nodes.volume("photos"))).isFalse();
+        assertThat(nodes.volume("photos").getPeriodic().hasHome()).isFalse();
+    }
+
+    @Test
+    void aNamesakeThatRanBesideTheHomeIsAnotherMachine() {
+        protect(PeriodicCluster.unattended());
+        join("early", "host-a");
+        nodes.cluster.advance(Duration.ofMinutes(15));
+        nodes.settle();
+        loseTheSource();
+        assertThat(nodes.volume("photos").getPeriodic().getHomeId()).isEqualTo("a");
+
+        nodes.cluster.setNodeState("a", NodeStatus.State.READY);
+        join("late", "host-a");
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settle();
+        assertThat(nodes.volume("photos").getPeriodic().getHomeId()).isEqualTo("a");
+    }
+
+    @Test
+    void theCommandAcceptsACopyThatWasEditedAndTheStatusNamesTheFile() {
+        protect(PeriodicCluster.unattended());
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settleExcept(Role.INSTALL);
+        VolumeOperation unattended = nodes.operation(Role.INSTALL);
+        assertThat(unattended.getPeriodic().getAcceptChanges()).isFalse();
+        nodes.fail(Role.INSTALL, "the copy has changed");
+
+        assertThat(failOver()).isNull();
+        VolumeOperation requested = nodes.operation(Role.INSTALL);
+        assertThat(requested.getId()).isNotEqualTo(unattended.getId());
+        assertThat(requested.getPeriodic().getAcceptChanges()).isTrue();
+        VolumeReport.Builder done = VolumeReport.newBuilder().setState(VolumeReport.State.SUCCEEDED);
+        done.getPeriodicBuilder().setCopyChanges("beach.jpg was changed");
+        assertThat(nodes.report(requested, done)).isTrue();
+        nodes.settle();
+
+        assertThat(nodes.replicas.nodesOf("web")).containsExactly("b");
+        assertThat(findings(FindingCode.FAILOVER_COPY_CHANGED))
+                .singleElement()
+                .asString()
+                .endsWith("beach.jpg was changed");
+        nodes.run("data", change -> change.setForgetKept(true));
+        assertThat(findings(FindingCode.FAILOVER_COPY_CHANGED)).isEmpty();
+    }
+
+    @Test
+    void namesWhatTheCpuOfTheStandbyLacks() {
+        protect(PeriodicCluster.manual());
+        nodes.cluster.node(
+                "a",
+                node -> node.getDescriptionBuilder().getCpuFeaturesBuilder().addNames("AVX"));
+        assertThat(findings(FindingCode.STANDBY_CPU_LACKS_FEATURES))
+                .as("an older node does not say")
+                .isEmpty();
+
+        nodes.cluster.node("b", node -> node.getDescriptionBuilder().getCpuFeaturesBuilder());
+        String lack = "the CPU of node host-b lacks AVX, which host-a has";
+        assertThat(findings(FindingCode.STANDBY_CPU_LACKS_FEATURES))
+                .singleElement()
+                .asString()
+                .contains(lack);
+        assertThat(new ProtectionOutlook(nodes.cluster.state(), "shop").notes())
+                .anyMatch(note -> note.startsWith(lack));
+
+        nodes.cluster.node(
+                "b",
+                node -> node.getDescriptionBuilder().getCpuFeaturesBuilder().addNames("AVX"));
+        assertThat(findings(FindingCode.STANDBY_CPU_LACKS_FEATURES)).isEmpty();
+    }
+
+    private List<String> findings(FindingCode code) {
+        return ProtectionFindings.of(nodes.cluster.state(), nodes.cluster.state(), Instant.EPOCH).stream()
+                .filter(finding -> finding.code() == code)
+                .map(Finding::message)
+                .toList();
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.skep.engine.copy.StandbyCopy;
 import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
+import io.skep.engine.record.StandbyCopyRecord.DamageExtent;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.ReplicaData;
@@ -87,6 +88,7 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
             begin(stored, roots);
         }
         String suffix = stored.record().getInstallSuffix();
+        report.setCopyChanges(stored.record().getCopyChanges());
         for (Map.Entry<String, VolumeClaim> each : roots.entrySet()) {
             VolumeClaim claim = each.getValue();
             Root root = stored.record().getRootsOrDefault(each.getKey(), Root.getDefaultInstance());
@@ -127,10 +129,9 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
         }
     }
 
-    private static void begin(StoredCopy stored, Map<String, VolumeClaim> roots)
-            throws IOException, InterruptedException {
+    private void begin(StoredCopy stored, Map<String, VolumeClaim> roots) throws IOException, InterruptedException {
         StandbyCopy copy = stored.open();
-        Map<String, Path> trees = copy.complete()
+        Map<String, Path> trees = copy.committed()
                 .<Map<String, Path>>map(StandbyCopy.Contents::trees)
                 .orElse(Map.of());
         StandbyRecord.Builder next = stored.record().toBuilder().setInstallSuffix(OldData.replacedSuffix());
@@ -145,8 +146,26 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
                             .setTree(tree.toString())
                             .build());
         }
-        requireIntact(copy);
+        inspect(copy);
+        StandbyCopy.Damage damage = copy.damage().orElse(null);
+        if (damage != null) {
+            requireAcceptable(damage);
+            next.setCopyChanges(damage.text());
+        }
         stored.update(_ -> next);
+    }
+
+    /** Without the owner, an app must not start on files that it has not written: its source may yet return. */
+    private void requireAcceptable(StandbyCopy.Damage damage) throws IOException {
+        PeriodicOrder order = operation.getPeriodic();
+        boolean edited = damage.extent() == DamageExtent.CONTENT;
+        if (damage.extent() != DamageExtent.METADATA && !(edited && order.getAcceptChanges())) {
+            throw new IOException("the copy has changed since its last pass: " + damage.text()
+                    + "; bring the source back, restore a backup, or "
+                    + (edited && !order.getStack().isEmpty()
+                            ? "use it as it is with \"skep stack failover " + order.getStack() + "\""
+                            : "copy the files from there with \"cp -a\""));
+        }
     }
 
     private static IOException incomplete(VolumeClaim claim) {
@@ -154,15 +173,11 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
                 + "; check its disk, bring the source back, or restore a backup");
     }
 
-    private static void requireIntact(StandbyCopy copy) throws IOException, InterruptedException {
+    private static void inspect(StandbyCopy copy) throws IOException, InterruptedException {
         FutureTask<Optional<String>> check = new FutureTask<>(copy::verify);
         Thread thread = Thread.ofPlatform().daemon().name("copy-check").start(check);
         try {
-            Optional<String> damage = check.get(CHECK_TIME_MAX.toMillis(), TimeUnit.MILLISECONDS);
-            if (damage.isPresent()) {
-                throw new IOException("the copy has changed since its last pass: " + damage.get()
-                        + "; bring the source back, restore a backup, or copy the files from there with \"cp -a\"");
-            }
+            var _ = check.get(CHECK_TIME_MAX.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw new IOException(
                     "failed to read the copy: "

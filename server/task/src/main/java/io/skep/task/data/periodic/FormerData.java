@@ -31,6 +31,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,7 +75,7 @@ final class FormerData {
     }
 
     /** Names the files that have changed since a time. Only the message depends on the clocks, not what is kept. */
-    KeptFiles describe(VolumeClaim claim, Instant since) throws IOException {
+    Optional<KeptFiles> describe(VolumeClaim claim, Instant since) throws IOException {
         KeptFiles.Builder kept =
                 KeptFiles.newBuilder().setVolume(claim.getName()).setLocation(ClaimedPaths.source(claim));
         Path root = find(claim);
@@ -108,7 +109,8 @@ final class FormerData {
                 }
             });
         }
-        return kept.build();
+        // A machine that was reinstalled has nothing.
+        return root == null ? Optional.empty() : Optional.of(kept.build());
     }
 
     /** Decides whether the old data becomes the base of a new copy, and where the replaced files go. */

@@ -153,8 +153,8 @@ public final class PeriodicWorkers {
             public void run() throws IOException, InterruptedException {
                 for (VolumeClaim claim : operation.getVolumesList()) {
                     leases.killWriters(claim);
-                    report.addKept(former.describe(
-                            claim, Times.of(operation.getPeriodic().getAsOf())));
+                    former.describe(claim, Times.of(operation.getPeriodic().getAsOf()))
+                            .ifPresent(report::addKept);
                 }
             }
         };

@@ -201,6 +201,42 @@ final class CopyInstallerTest implements VolumeOperator.Context {
         assertThat(engine.volumes().all()).isEmpty();
     }
 
+    @Test
+    void aCopyWithAnotherOwnerIsInstalledAndTheFileIsNamed() throws Exception {
+        pass();
+        Files.setAttribute(copyOfPhotos().resolve("beach"), "unix:uid", 1234);
+
+        install();
+
+        assertThat(photos.resolve("beach")).hasContent("copied");
+        assertThat(stored().record().getCopyChanges()).contains("data/beach", "another owner");
+    }
+
+    @Test
+    void aCopyThatWasEditedNeedsTheOwnersCommandAndAnEmptiedOneIsRefused() throws Exception {
+        write("source/photos/trip", "copied");
+        pass();
+        Files.setAttribute(copyOfPhotos().resolve("beach"), "unix:uid", 1234);
+        assertThat(stored().open().verify()).isPresent();
+        Files.writeString(copyOfPhotos().resolve("trip"), "edited");
+        assertThatThrownBy(this::install).hasMessageContaining("data/trip");
+
+        operation.getPeriodicBuilder().setAcceptChanges(true);
+        Files.delete(copyOfPhotos().resolve("beach"));
+        Files.delete(copyOfPhotos().resolve("trip"));
+        assertThatThrownBy(this::install).hasMessageContaining("data/beach");
+
+        pass();
+        Files.writeString(copyOfPhotos().resolve("trip"), "edited");
+        install();
+        assertThat(photos.resolve("trip")).hasContent("edited");
+        assertThat(stored().record().getCopyChanges()).contains("data/trip");
+    }
+
+    private Path copyOfPhotos() throws IOException {
+        return Path.of(stored().record().getRootsOrThrow(photos.toString()).getDirectory(), "data");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aLibraryAtHomeIsNotSentAgainAndKeepsItsNewerFiles(boolean mountPoint) throws Exception {

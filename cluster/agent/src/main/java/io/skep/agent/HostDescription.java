@@ -1,5 +1,6 @@
 package io.skep.agent;
 
+import io.skep.linux.CpuFlags;
 import io.skep.linux.HostMachine;
 import io.skep.wire.EngineDescription;
 import io.skep.wire.GenericResource;
@@ -43,7 +44,7 @@ public record HostDescription(
     @Override
     public NodeDescription get() {
         NodeDescription.Builder description = NodeDescription.newBuilder();
-        CpuFlags.OF_HOST.ifPresent(description::setCpuFeatures);
+        CpuFlags.OF_HOST.ifPresent(names -> description.getCpuFeaturesBuilder().addAllNames(names));
         return description
                 .setHostname(HostMachine.hostname())
                 .setPlatform(platform())

@@ -1,4 +1,4 @@
-package io.skep.agent;
+package io.skep.linux;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,9 +24,7 @@ final class CpuFlagsTest {
             throws IOException {
         Path cpuinfo = Files.writeString(directory.resolve("cpuinfo"), "processor\t: 0\n" + line + "\n");
 
-        assertThat(CpuFlags.read(cpuinfo)
-                        .map(found -> found.getNamesList().toString())
-                        .orElse("unknown"))
+        assertThat(CpuFlags.read(cpuinfo).map(Object::toString).orElse("unknown"))
                 .isEqualTo(expected);
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.network.kernel;
 
+import io.skep.linux.LinuxSockets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Detects open TCP connections to the listening sockets of a network namespace. */
 public final class InboundConnections {
@@ -55,5 +57,26 @@ public final class InboundConnections {
         }
         open.retainAll(served);
         return !open.isEmpty();
+    }
+
+    /**
+     * Whether a request may still be on its way. A client whose handshake has lost a packet takes the round trip for a
+     * second or more, and so waits three seconds or more before it repeats a request that is lost too.
+     */
+    public static boolean expectDelayedRequest(NetworkNamespace namespace) throws IOException {
+        AtomicBoolean found = new AtomicBoolean();
+        try (Netlink diagnostics = namespace.run(Netlink::openForSocketDiagnostics)) {
+            for (int family : new int[] {LinuxSockets.AF_INET, LinuxSockets.AF_INET6}) {
+                diagnostics.exchange(
+                        NamespaceProbe.request(
+                                family,
+                                NamespaceProbe.TCP,
+                                1 << ServerConnection.ESTABLISHED,
+                                1 << (ServerConnection.TCP_INFO - 1)),
+                        NamespaceProbe.BY_FAMILY,
+                        each -> found.compareAndSet(false, ServerConnection.isSilentAfterLoss(each)));
+            }
+        }
+        return found.get();
     }
 }

@@ -147,7 +147,7 @@ public final class NamespaceProbe implements AutoCloseable {
         return request(family, protocol, states, 0);
     }
 
-    private static NetlinkMessage request(int family, int protocol, int states, int extensions) {
+    static NetlinkMessage request(int family, int protocol, int states, int extensions) {
         return new NetlinkMessage(BY_FAMILY, Netlink.REQUEST | Netlink.DUMP)
                 .bytes(family, protocol, extensions, 0)
                 .number(states)

@@ -25,13 +25,14 @@ public record ServerConnection(
         int sentSegments,
         Duration silence) {
     // From net/tcp_states.h, linux/inet_diag.h and linux/tcp.h.
-    private static final int ESTABLISHED = 1;
+    static final int ESTABLISHED = 1;
     private static final int CLOSE_WAIT = 8;
     static final int STATES = 1 << ESTABLISHED | 1 << CLOSE_WAIT;
     static final int TCP_INFO = 2;
     private static final int COOKIE_OFFSET = 44;
     private static final int INODE_OFFSET = 68;
     private static final int LAST_SENT_OFFSET = 44;
+    private static final int RETRANSMISSIONS_OFFSET = 100;
     private static final int RECEIVED_OFFSET = 128;
     private static final int SENT_SEGMENTS_OFFSET = 156;
 
@@ -42,10 +43,7 @@ public record ServerConnection(
         // The kernel counts the client's FIN as a byte.
         int fin = message.get(start + 1) == CLOSE_WAIT ? 1 : 0;
         int unread = Math.max(0, message.getInt(start + NamespaceProbe.WAITING_OFFSET) - fin);
-        return Netlink.attributes(message.position(start + NamespaceProbe.ATTRIBUTES_OFFSET)).stream()
-                .filter(each -> each.type() == TCP_INFO && each.value().remaining() > SENT_SEGMENTS_OFFSET)
-                .map(Netlink.Attribute::value)
-                .findFirst()
+        return tcpInfo(message)
                 .map(info -> new ServerConnection(
                         message.getLong(start + COOKIE_OFFSET),
                         port,
@@ -55,5 +53,21 @@ public record ServerConnection(
                         unread,
                         info.getInt(info.position() + SENT_SEGMENTS_OFFSET),
                         Duration.ofMillis(Integer.toUnsignedLong(info.getInt(info.position() + LAST_SENT_OFFSET)))));
+    }
+
+    /** Returns whether an inet_diag_msg is of a connection that has had no data, and whose handshake lost a packet. */
+    static boolean isSilentAfterLoss(ByteBuffer message) {
+        return tcpInfo(message)
+                .filter(info -> info.getInt(info.position() + RETRANSMISSIONS_OFFSET) > 0
+                        && info.getLong(info.position() + RECEIVED_OFFSET) == 0
+                        && info.getInt(info.position() + SENT_SEGMENTS_OFFSET) == 0)
+                .isPresent();
+    }
+
+    private static Optional<ByteBuffer> tcpInfo(ByteBuffer message) {
+        return Netlink.attributes(message.position(message.position() + NamespaceProbe.ATTRIBUTES_OFFSET)).stream()
+                .filter(each -> each.type() == TCP_INFO && each.value().remaining() > SENT_SEGMENTS_OFFSET)
+                .map(Netlink.Attribute::value)
+                .findFirst();
     }
 }

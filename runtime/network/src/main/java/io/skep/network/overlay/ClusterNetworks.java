@@ -565,11 +565,18 @@ public final class ClusterNetworks implements AutoCloseable {
 
     /** Whether a container has open inbound connections. */
     public boolean hasInboundConnections(String container) throws IOException {
-        OverlayContainer tracked;
-        synchronized (this) {
-            tracked = containers.get(container);
-        }
+        OverlayContainer tracked = tracked(container);
         return tracked != null && InboundConnections.areOpen(tracked.namespace);
+    }
+
+    /** See {@link InboundConnections#expectDelayedRequest}. */
+    public boolean expectsDelayedRequest(String container) throws IOException {
+        OverlayContainer tracked = tracked(container);
+        return tracked != null && InboundConnections.expectDelayedRequest(tracked.namespace);
+    }
+
+    private synchronized @Nullable OverlayContainer tracked(String container) {
+        return containers.get(container);
     }
 
     /** Resolves a lower-case name; empty if the network does not have it. */

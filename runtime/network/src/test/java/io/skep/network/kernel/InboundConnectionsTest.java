@@ -40,4 +40,34 @@ final class InboundConnectionsTest {
             NetworkNamespace.delete(file);
         }
     }
+
+    @Test
+    void expectsTheRequestOfAClientWhoseHandshakeHasLostAPacket() throws IOException {
+        Path file = directory.resolve("host");
+        NetworkNamespace host = NetworkNamespace.create(file);
+        InetAddress loopback = Subnet.address("127.0.0.1");
+        try (ServerSocket server = host.run(() -> new ServerSocket(80, 10, loopback));
+                Socket _ = host.run(() -> new Socket(loopback, 80));
+                Socket _ = server.accept()) {
+            assertThat(InboundConnections.expectDelayedRequest(host))
+                    .as("an idle client")
+                    .isFalse();
+
+            String dropFirstReply = """
+                    table ip loss { chain input { type filter hook input priority 0
+                      tcp sport 80 tcp flags & syn == syn numgen inc mod 1000 == 0 drop; }; }
+                    """;
+            var _ = NamespaceCommands.run(host, dropFirstReply, "nft", "-f", "-");
+            try (Socket client = host.run(() -> new Socket(loopback, 80));
+                    Socket accepted = server.accept()) {
+                assertThat(InboundConnections.expectDelayedRequest(host)).isTrue();
+
+                client.getOutputStream().write('?');
+                assertThat(accepted.getInputStream().read()).isEqualTo('?');
+                assertThat(InboundConnections.expectDelayedRequest(host)).isFalse();
+            }
+        } finally {
+            NetworkNamespace.delete(file);
+        }
+    }
 }

@@ -54,6 +54,9 @@ public final class TaskNetworks {
     /** Time for a withdrawn task to finish its open connections; some never close. */
     private static final int DRAIN_TIMEOUT_MILLIS = 2000;
 
+    /** The same if packet loss has delayed a request. */
+    private static final int DELAYED_DRAIN_TIMEOUT_MILLIS = 10_000;
+
     private static final int POLL_MILLIS = 50;
 
     private final Supplier<Networks> networks;
@@ -359,14 +362,26 @@ public final class TaskNetworks {
         }
         try {
             await(acknowledgements);
-            long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(DRAIN_TIMEOUT_MILLIS);
-            while (networks.get().cluster().hasInboundConnections(container.id()) && System.nanoTime() < end) {
-                Thread.sleep(POLL_MILLIS);
-            }
+            drain(container.id());
         } catch (TimeoutException e) {
             LOG.debug("not all nodes acknowledged the endpoint withdrawal: task.id={}", task.getId());
         } catch (ExecutionException | IOException e) {
             LOG.debug("failed to wait for connections to drain: task.id={}", task.getId(), e);
+        }
+    }
+
+    private void drain(String containerId) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        long endMillis = DRAIN_TIMEOUT_MILLIS;
+        while (networks.get().cluster().hasInboundConnections(containerId)) {
+            long elapsedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+            if (networks.get().cluster().expectsDelayedRequest(containerId)) {
+                endMillis = Math.min(elapsedMillis + DRAIN_TIMEOUT_MILLIS, DELAYED_DRAIN_TIMEOUT_MILLIS);
+            }
+            if (elapsedMillis >= endMillis) {
+                return;
+            }
+            Thread.sleep(POLL_MILLIS);
         }
     }
 

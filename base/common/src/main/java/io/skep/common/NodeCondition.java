@@ -41,6 +41,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         REPAIR_FAILED,
         ROUTING,
         RUNTIME_UNAVAILABLE,
+        SHARED_STATE,
         SHARED_VOLUME_ROOT,
         SUBNET_COLLISION,
         UNDERVOLTAGE;

@@ -2,6 +2,7 @@ package io.skep.manager;
 
 import com.google.common.net.HostAndPort;
 import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -125,7 +126,8 @@ public final class Manager implements ClusterAccess, AutoCloseable {
     private final Server server;
     private volatile boolean caughtUp;
 
-    private Manager(ManagerSettings settings, NodeIdentity self) throws IOException {
+    private Manager(ManagerSettings settings, NodeIdentity self, Function<Manager, List<BindableService>> extensions)
+            throws IOException {
         this.settings = settings;
         this.self = self;
         this.eventLoops = new ManagerEventLoops(this::mayBePeer);
@@ -165,6 +167,9 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 .addServices(plane.services())
                 .addService(plane.withAuthorization(transport))
                 .addService(plane.withAuthorization(new BlobRelay(store::state, consensus, this::nodeCaller, executor)))
+                .addServices(extensions.apply(this).stream()
+                        .map(plane::withAuthorization)
+                        .toList())
                 .build();
     }
 
@@ -221,6 +226,12 @@ public final class Manager implements ClusterAccess, AutoCloseable {
      * @throws IOException if the port is in use or the log cannot be read
      */
     public static Manager start(ManagerSettings settings) throws IOException {
+        return start(settings, _ -> List.of());
+    }
+
+    /** Also serves further gRPC services, which must not use the manager before their first call. */
+    public static Manager start(ManagerSettings settings, Function<Manager, List<BindableService>> extensions)
+            throws IOException {
         NodeIdentity self;
         try {
             List<X509Certificate> chain = settings.identity().current().chain();
@@ -231,7 +242,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         } catch (CredentialException e) {
             throw new IllegalArgumentException("a manager requires a node certificate", e);
         }
-        Manager manager = new Manager(settings, self);
+        Manager manager = new Manager(settings, self, extensions);
         try {
             manager.begin();
             return manager;

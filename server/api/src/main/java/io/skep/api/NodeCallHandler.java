@@ -7,6 +7,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.skep.api.app.ProjectActionEndpoints;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.backup.LocalAppBackupEndpoints;
+import io.skep.api.backup.TakeoverEndpoints;
 import io.skep.api.distribution.RegistryReplicationEndpoints;
 import io.skep.api.engine.BuildEndpoints;
 import io.skep.api.engine.ContainerList;
@@ -26,6 +27,7 @@ import io.skep.api.system.SettingProgressEndpoints;
 import io.skep.api.usage.UsageHistory;
 import io.skep.api.usage.UsageHistoryEndpoints;
 import io.skep.api.volume.LocalVolumeEndpoints;
+import io.skep.apitypes.backup.SharedStateCalls;
 import io.skep.engine.Engine;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.node.SwarmNode;
@@ -110,6 +112,9 @@ public final class NodeCallHandler {
         }
         if (first.getUri().startsWith(SettingProgressEndpoints.PATH)) {
             return SettingProgressEndpoints.forManagers(self.settingChecks());
+        }
+        if (first.getUri().startsWith(SharedStateCalls.PATH)) {
+            return new TakeoverEndpoints(self).forManagers();
         }
         return first.getUri().startsWith(FileTreePeers.PATH)
                 ? new FileTreeNodeEndpoints(self).forManagers()

@@ -15,6 +15,7 @@ import io.skep.api.backend.EngineProvider;
 import io.skep.api.backup.ManagerBackupCluster;
 import io.skep.api.backup.RepositoryEndpoints;
 import io.skep.api.backup.StateBackupEndpoints;
+import io.skep.api.backup.TakeoverEndpoints;
 import io.skep.api.distribution.RegistryAdminEndpoints;
 import io.skep.api.distribution.RegistryEndpoints;
 import io.skep.api.distribution.RegistryProxy;
@@ -315,6 +316,7 @@ public final class Routes {
         new UsageEndpoints(clusterProvider).addTo(router);
         new SwarmEndpoints(clusterProvider, node).addTo(router);
         new StateBackupEndpoints(node).addTo(router);
+        new TakeoverEndpoints(node).addTo(router);
         LocalProjectBackups.addLocalTo(router, engineProvider);
         new RepositoryEndpoints(
                         node, engineProvider.engineOrNull(), ResticDirectories.of(engine.dataRoot(), engine.execRoot()))

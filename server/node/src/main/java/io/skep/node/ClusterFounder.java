@@ -1,6 +1,7 @@
 package io.skep.node;
 
 import io.skep.certs.CredentialException;
+import io.skep.certs.Identifiers;
 import io.skep.certs.swarm.NodeCredentialStore.Stored;
 import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.UnlockKey;
@@ -76,7 +77,8 @@ final class ClusterFounder {
         return startFirstManager(setup, () -> {
             settings.clock().notBefore(request.notBefore());
             Instant now = settings.clock().instant();
-            ClusterTakeover first = ClusterTakeover.create(request.state().apply(now), now, nodes.random());
+            ClusterTakeover first =
+                    ClusterTakeover.create(request.state().apply(now), Identifiers.next(nodes.random()), now);
             return new FirstManager(
                     first.credentials(), first.unlockKey(), node -> node.role().startManagerWith(first.state()));
         });

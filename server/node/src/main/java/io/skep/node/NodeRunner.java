@@ -63,6 +63,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     private final SettingChecks settingChecks = new SettingChecks();
     private final RunningNodeFactory nodes;
     private final ClusterFounder founder;
+    private final ManagerHandover handover;
     private final ReentrantLock commands = new ReentrantLock();
     private volatile Phase phase = new Phase.Inactive("");
 
@@ -72,6 +73,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         this.rules = new AccessRulesFile(settings.dataRoot().resolve("access"));
         this.nodes = new RunningNodeFactory(this, settings, directory, rules);
         this.founder = new ClusterFounder(settings, directory, nodes, this::activate, this::deleteState);
+        this.handover = new ManagerHandover(settings, directory, nodes, this::activate);
         this.fileTrees = new ManagerFileTrees(
                 new FileTreeStore(directory.fileTrees(), new SteadyClock(settings.clock())),
                 new FileTreePeers(() -> status().nodeId(), this::cluster));
@@ -134,6 +136,54 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     private void activate(RunningNode node) {
         phase = new Phase.Active(node);
+        node.watchForTakeover(successor -> yieldTo(successor, node));
+    }
+
+    private void yieldTo(TakeoverWatch.Successor successor, RunningNode node) {
+        commands.lock();
+        try {
+            if (!phase.equals(new Phase.Active(node))) {
+                return;
+            }
+            NodeCredentials worker = handover.becomeWorker(node, successor);
+            if (successor.removed()) {
+                deleteMembership();
+            } else {
+                resume(worker, null);
+            }
+        } catch (IOException | CredentialException e) {
+            // Two managers must not both run the apps.
+            node.close();
+            removeTasks();
+            String error = "another node has taken over, and this one failed to rejoin as a worker: " + e.getMessage()
+                    + "; fix that, and restart skepd";
+            LOG.error("swarm: {}", error);
+            phase = new Phase.Inactive(error);
+        } finally {
+            commands.unlock();
+        }
+    }
+
+    @Override
+    public Survivor survivor() {
+        return switch (phase) {
+            case Phase.Active(RunningNode node) ->
+                new Survivor(settings, node, (state, address) -> takeOver(node, state, address));
+            case Phase.Locked _ -> throw SwarmErrors.locked();
+            case Phase.Inactive _, Phase.Joining _ -> throw SwarmErrors.notInSwarm();
+        };
+    }
+
+    private void takeOver(RunningNode node, StateBackup state, String advertiseAddress) {
+        commands.lock();
+        try {
+            if (!phase.equals(new Phase.Active(node))) {
+                throw new SwarmException(Kind.CONFLICT, "the role of this node has just changed; try again");
+            }
+            handover.takeOver(node, state, advertiseAddress);
+        } finally {
+            commands.unlock();
+        }
     }
 
     @Override
@@ -365,15 +415,19 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     inside.node().close();
                 }
             }
-            stopProxy();
-            removeTasks();
-            directory.delete();
-            phase = new Phase.Inactive("");
+            deleteMembership();
         } catch (IOException e) {
             throw new SwarmException(Kind.INTERNAL, "failed to remove the swarm state: " + e.getMessage());
         } finally {
             commands.unlock();
         }
+    }
+
+    private void deleteMembership() throws IOException {
+        stopProxy();
+        removeTasks();
+        directory.delete();
+        phase = new Phase.Inactive("");
     }
 
     private void stop(JoinAttempt attempt) {

@@ -125,13 +125,15 @@ final class RoleReconciler {
         if (!credentials.current().secrets().containsKey(RaftKeys.CURRENT)) {
             credentials.change(current -> RaftKeys.withNewKey(current, random));
         }
-        Manager started = Manager.start(new ManagerSettings(
-                credentials.tls(),
-                at.listen().socketAddress(),
-                at.advertise().toString(),
-                directory.raft(),
-                new RaftKeys(credentials),
-                start));
+        Manager started = Manager.start(
+                new ManagerSettings(
+                        credentials.tls(),
+                        at.listen().socketAddress(),
+                        at.advertise().toString(),
+                        directory.raft(),
+                        new RaftKeys(credentials),
+                        start),
+                own -> List.of(new TakeoverService(own), new SharedStateService(own)));
         managerLocation = at;
         managerReady = false;
         setManager(started);

@@ -20,6 +20,7 @@ import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerChannels;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.agent.transport.ManagerTransport;
+import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;
 import io.skep.common.SteadyClock;
@@ -53,6 +54,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -86,6 +88,8 @@ final class RunningNode implements AutoCloseable {
     private final RoleReconciler role;
     private final ManagerDiscovery discovery;
     private final FloatingAddressService floatingAddress;
+    private final SharedStateKeeper sharedState;
+    private final ManagerSurvey survey;
     private final ProxyConfigTracker proxyConfig = new ProxyConfigTracker();
     private final NodeThreads threads = new NodeThreads();
 
@@ -143,6 +147,32 @@ final class RunningNode implements AutoCloseable {
                 role,
                 location,
                 this::refreshDescription);
+        this.survey = new ManagerSurvey(settings, credentials, known);
+        this.sharedState = new SharedStateKeeper(
+                directory.sharedState(),
+                known,
+                address -> new ManagerChannels(settings.version(), "", settings.clock())
+                        .transport(credentials.tls())
+                        .open(address),
+                tree -> self.fileTrees().fetchTree(tree, remoteFileTrees),
+                settings.conditions());
+    }
+
+    /** Calls the listener once, on a thread of its own, if another node has taken over from this manager. */
+    void watchForTakeover(Consumer<TakeoverWatch.Successor> listener) {
+        threads.start("node-takeover-watch", () -> new TakeoverWatch(role, backups, survey, threads).run(listener));
+    }
+
+    ManagerSurvey survey() {
+        return survey;
+    }
+
+    SharedStateKeeper sharedState() {
+        return sharedState;
+    }
+
+    NodeCredentials credentials() {
+        return credentials.current();
     }
 
     private void refreshDescription() {
@@ -189,6 +219,7 @@ final class RunningNode implements AutoCloseable {
         threads.start("node-watch", location::watch);
         threads.start("node-find-managers", discovery::findManagers);
         threads.start("node-file-trees", this::replicateFileTrees);
+        threads.start("node-shared-state", () -> sharedState.run(threads));
         backups.schedule(threads, role::readyManager);
         role.wake();
     }
@@ -201,7 +232,7 @@ final class RunningNode implements AutoCloseable {
                 if (now != null) {
                     replicator.reconcileManager(now);
                 } else if (!isManager()) {
-                    replicator.reconcileWorker();
+                    replicator.reconcileWorker(sharedState.trees());
                 }
             } catch (RuntimeException e) {
                 LOG.warn("files: replication to this manager failed, retrying", e);
@@ -324,6 +355,7 @@ final class RunningNode implements AutoCloseable {
         }
         health.close();
         backups.clearCondition();
+        sharedState.clearCondition();
         if (settings.lanNames() != null) {
             settings.lanNames().stop();
         }
@@ -522,6 +554,7 @@ final class RunningNode implements AutoCloseable {
                 settings.proxy().probe(message.getProbes());
             }
             if (message.hasNode()) {
+                sharedState.setWanted(message.getNode().hasSharedStateKey() && !isManager());
                 HostReport.checkSubnets(message.getNode(), settings.conditions());
                 if (settings.executor() != null) {
                     settings.executor().setStandbyDuties(message.getNode().getStandbyDutiesList());

@@ -43,6 +43,7 @@ final class RunningNodeFactory {
                 .setup()
                 .orElseThrow(() -> new IOException("skep-state.json is missing from the swarm directory; restore it,"
                         + " or leave the swarm with --force and join again"));
+        directory.settleRaft();
         KnownManagers known = new KnownManagers(random);
         for (Peer peer : storedManagers()) {
             known.observe(peer, KnownManagers.WEIGHT_GOOD);

@@ -24,6 +24,8 @@ import java.util.Optional;
 final class SwarmDirectory {
     private static final JsonStream JSON =
             JsonStream.builder().serializeNulls(true).serializeEmpty(true).build();
+    private static final String RAFT_STAGED = "raft.new";
+    private static final String RAFT_REPLACED = "raft.old";
 
     private final Path directory;
 
@@ -176,6 +178,36 @@ final class SwarmDirectory {
     /** Removes the Raft log of a former manager. */
     void deleteRaft() throws IOException {
         AtomicFiles.deleteTree(raft());
+    }
+
+    /** Returns an empty place for a Raft directory that {@link #replaceRaft} then puts to use. */
+    Path stageRaft() throws IOException {
+        Path staged = directory.resolve(RAFT_STAGED);
+        AtomicFiles.deleteTree(staged);
+        return staged;
+    }
+
+    /** After a crash, {@link #settleRaft} leaves either the former log or the staged one. */
+    void replaceRaft() throws IOException {
+        if (Files.exists(raft())) {
+            PrivateFiles.move(raft(), directory.resolve(RAFT_REPLACED));
+        }
+        PrivateFiles.move(directory.resolve(RAFT_STAGED), raft());
+        settleRaft();
+    }
+
+    void settleRaft() throws IOException {
+        Path replaced = directory.resolve(RAFT_REPLACED);
+        if (Files.exists(replaced) && Files.notExists(raft())) {
+            PrivateFiles.move(replaced, raft());
+        }
+        AtomicFiles.deleteTree(replaced);
+        AtomicFiles.deleteTree(directory.resolve(RAFT_STAGED));
+    }
+
+    /** Returns the file of the {@link SharedStateKeeper}. */
+    Path sharedState() {
+        return directory.resolve("shared-state");
     }
 
     /** Returns the file of the {@link FloatingAddressSetting}. */

@@ -183,6 +183,11 @@ public interface SwarmNode {
     /** Makes this node the only manager of an existing cluster; returns the node ID, or nothing in a dry run. */
     String restore(RestoreRequest request);
 
+    /** Returns what this node can do for its cluster without a quorum. Fails unless it is in one. */
+    default Survivor survivor() {
+        throw SwarmErrors.notInSwarm();
+    }
+
     /** Returns a backup of this manager's cluster, also without a quorum. */
     StateBackup backUp() throws IOException;
 

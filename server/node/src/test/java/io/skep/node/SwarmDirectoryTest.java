@@ -24,6 +24,22 @@ class SwarmDirectoryTest {
     }
 
     @Test
+    void keepsOneWholeRaftDirectoryWhereverAReplacementStops() throws IOException {
+        SwarmDirectory directory = new SwarmDirectory(root);
+        Files.writeString(Files.createDirectories(directory.raft()).resolve("log"), "former");
+        Files.writeString(Files.createDirectories(directory.stageRaft()).resolve("log"), "abandoned");
+        Files.move(directory.raft(), root.resolve("swarm/raft.old"));
+
+        directory.settleRaft();
+        assertThat(directory.raft().resolve("log")).hasContent("former");
+
+        Files.writeString(Files.createDirectories(directory.stageRaft()).resolve("log"), "staged");
+        directory.replaceRaft();
+        assertThat(directory.raft().resolve("log")).hasContent("staged");
+        assertThat(root.resolve("swarm")).isDirectoryNotContaining("glob:**/raft.*");
+    }
+
+    @Test
     void storesSetup() throws IOException {
         Setup setup = new Setup("0.0.0.0:2377", "10.0.0.1:2377", true, "10.1.0.1", false);
         new SwarmDirectory(root).saveSetup(setup);

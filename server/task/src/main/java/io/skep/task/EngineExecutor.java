@@ -9,6 +9,7 @@ import io.skep.agent.exec.TaskExecutor;
 import io.skep.agent.exec.TaskLogSink;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerConnector;
+import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
 import io.skep.common.EngineEvent;
 import io.skep.common.files.FileTreeSource;
 import io.skep.common.volume.ReplicaPorts;
@@ -315,6 +316,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     @Override
     public List<StandbyCheck> standbyChecks() {
         return standby.checks();
+    }
+
+    @Override
+    public List<KeptCopy> keptCopies() throws IOException {
+        return copyCheck().list();
     }
 
     @Override

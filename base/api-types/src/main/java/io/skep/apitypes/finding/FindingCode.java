@@ -87,6 +87,8 @@ public enum FindingCode {
     NODE_ROUTING(Category.CONDITION),
     /** A node's containerd does not respond, or its engine failed to start. */
     NODE_RUNTIME_UNAVAILABLE(Category.CONDITION),
+    /** A worker cannot refresh its copy of the cluster state, which a takeover needs. */
+    NODE_SHARED_STATE(Category.CONDITION),
     /** A node's cluster file system is not mounted, or does not respond. */
     NODE_SHARED_VOLUME_ROOT(Category.CONDITION),
     /** An overlay network overlaps a route of a host. */
@@ -658,6 +660,7 @@ public enum FindingCode {
             case REPAIR_FAILED -> NODE_REPAIR_FAILED;
             case ROUTING -> NODE_ROUTING;
             case RUNTIME_UNAVAILABLE -> NODE_RUNTIME_UNAVAILABLE;
+            case SHARED_STATE -> NODE_SHARED_STATE;
             case SHARED_VOLUME_ROOT -> NODE_SHARED_VOLUME_ROOT;
             case SUBNET_COLLISION -> NODE_SUBNET_COLLISION;
             case UNDERVOLTAGE -> NODE_UNDERVOLTAGE;

@@ -1,6 +1,7 @@
 package io.skep.cli.app;
 
 import io.skep.apitypes.app.ProjectSummary;
+import io.skep.apitypes.volume.ProtectionDetails;
 import io.skep.apitypes.volume.StackProtectionRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
@@ -13,6 +14,7 @@ import io.skep.common.text.ShellWords;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code skep app protect}, {@code failover} and {@code failback}. */
 final class AppProtectionCommands {
@@ -33,8 +35,15 @@ final class AppProtectionCommands {
                 "Keep all that a stack needs on a second node, and do not pause it when its node is cut off.",
                 "Like skep stack protect, but a new protection pauses the app only with --accept-loss or --method sync. An existing one keeps its settings."
             },
-            footer = {"skep app protect shop", "skep app protect shop --every 5m --accept-loss 30m"})
+            footer = {
+                "skep app protect shop",
+                "skep app protect shop --share-state",
+                "skep app protect shop --every 5m --accept-loss 30m"
+            })
     static final class Protect extends StackProtectCommand {
+        @Mixin
+        private StateSharingOptions sharing = new StateSharingOptions();
+
         Protect(CommandContext terminal) {
             super(terminal);
         }
@@ -49,6 +58,16 @@ final class AppProtectionCommands {
             if (!api.call(StackProtectionRoutes.INSPECT.at(stack)).enabled()) {
                 given.pauseOnlyUnattended();
             }
+        }
+
+        @Override
+        protected void beforeChange(CommandContext text) throws IOException {
+            sharing.prepare(text);
+        }
+
+        @Override
+        protected void afterChange(CommandContext text, ApiClient api, ProtectionDetails result) throws IOException {
+            sharing.apply(text, api, result);
         }
     }
 

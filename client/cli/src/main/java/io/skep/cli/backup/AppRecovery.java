@@ -1,11 +1,7 @@
 package io.skep.cli.backup;
 
-import io.skep.apitypes.app.AppRoutes;
-import io.skep.apitypes.app.AppSummary;
-import io.skep.apitypes.app.ProjectSummary;
 import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.BackupRoutes;
-import io.skep.apitypes.usage.AppAvailability;
 import io.skep.backup.file.StateBackup;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.JsonFields;
@@ -13,7 +9,6 @@ import io.skep.cli.engine.ResponseText;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiStatusException;
-import io.skep.http.PollLoop;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
@@ -29,15 +24,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Restores the apps of lost nodes in a restored cluster, and waits until they answer. A second run continues the first.
  */
 final class AppRecovery {
-    private static final Duration POLL_PERIOD = Duration.ofMillis(500);
-
     private final ApiClient api;
     private final CommandContext terminal;
     private final RecoveryPlan plan;
@@ -59,7 +51,7 @@ final class AppRecovery {
 
     void run(Duration timeout) throws IOException, InterruptedException {
         String self = api.get("/info").text("Swarm", "NodeID");
-        awaitReady(self, timeout);
+        AppAnswers.awaitReady(api, self, timeout);
         Node lost = plan.lostNode();
         Map<String, String> replacements = lost == null ? Map.of() : Map.of(lost.getId(), self);
 
@@ -92,7 +84,13 @@ final class AppRecovery {
         }
 
         if (failures.isEmpty()) {
-            failures.putAll(awaitAnswers(timeout));
+            List<String> unsaved = plan.unsaved();
+            failures.putAll(new AppAnswers(
+                            api,
+                            plan::includes,
+                            project -> plan.includes(project) && !unsaved.contains(project),
+                            restoredProjects)
+                    .await(timeout));
         }
         failures.forEach((app, reason) -> terminal.err().println("  " + JsonFields.printable(app + ": " + reason)));
         if (!failures.isEmpty()) {
@@ -106,18 +104,6 @@ final class AppRecovery {
                 plan.isPartial()
                         ? "The chosen apps answer. Run this command without --app for the others."
                         : "All apps in the backup answer.");
-    }
-
-    private void awaitReady(String self, Duration timeout) throws IOException, InterruptedException {
-        var _ = PollLoop.every(POLL_PERIOD).until(attempt -> {
-            if (api.get("/nodes/" + self).text("Status", "State").equals("ready")) {
-                return Optional.of(true);
-            } else if (POLL_PERIOD.multipliedBy(attempt).compareTo(timeout) > 0) {
-                throw new IOException(
-                        "the cluster is restored, but this node is not ready; see \"skep status\", and run this command again");
-            }
-            return Optional.empty();
-        });
     }
 
     /** Returns the projects whose nodes are not ready, each with the ID of the node that replaces its own. */
@@ -191,60 +177,6 @@ final class AppRecovery {
                         nodeId,
                         keepExisting,
                         dryRun)));
-    }
-
-    /** Returns why apps do not answer, by name. */
-    private Map<String, String> awaitAnswers(Duration timeout) throws IOException, InterruptedException {
-        long end = System.nanoTime() + timeout.toNanos();
-        return PollLoop.every(POLL_PERIOD).until(_ -> {
-            Map<String, String> silent = silent();
-            return silent.isEmpty() || System.nanoTime() - end >= 0 ? Optional.of(silent) : Optional.empty();
-        });
-    }
-
-    private Map<String, String> silent() throws IOException {
-        Set<String> waiting = api.list("/services?status=true").stream()
-                .filter(service -> !service.has("JobStatus")
-                        && service.number("ServiceStatus", "RunningTasks")
-                                < service.number("ServiceStatus", "DesiredTasks"))
-                .map(service -> service.text("Spec", "Name"))
-                .collect(Collectors.toSet());
-        Map<String, String> silent = new TreeMap<>();
-        for (AppSummary app : api.call(AppRoutes.LIST.at())) {
-            AppSummary.Health health = app.health();
-            if (health != null
-                    && plan.includes(app.name())
-                    && (isFailing(health)
-                            || (health.state() != AppAvailability.State.UP
-                                    && app.services().stream().anyMatch(waiting::contains)))) {
-                silent.put(
-                        app.name(),
-                        (health.cause().isEmpty() ? "it is still starting" : health.cause()) + "; see: skep why "
-                                + app.name());
-            }
-        }
-        List<ProjectSummary> projects = api.call(AppRoutes.PROJECTS.at());
-        restoredProjects.stream()
-                .filter(name ->
-                        projects.stream().noneMatch(project -> project.name().equals(name)))
-                .forEach(name -> silent.put(name, "its node has not reported it yet"));
-        for (ProjectSummary project : projects) {
-            boolean starting = project.containers().stream()
-                    .anyMatch(container -> container.state() == ProjectSummary.MemberState.STARTING);
-            if (plan.includes(project.name())
-                    && !plan.unsaved().contains(project.name())
-                    && (starting || isFailing(project.health()))) {
-                silent.put(
-                        project.name(),
-                        (starting ? "it is still starting" : project.health().cause()) + "; see: skep why "
-                                + project.reference());
-            }
-        }
-        return silent;
-    }
-
-    private static boolean isFailing(AppSummary.Health health) {
-        return health.state() != AppAvailability.State.UP && health.state() != AppAvailability.State.PLANNED;
     }
 
     private void say(String line) {

@@ -53,6 +53,7 @@ final class LostNodeRestore {
     private Predicate<String> selected = _ -> true;
     private Predicate<VolumeDetails> selectedVolumes = _ -> true;
     private @Nullable ExistingData existing;
+    private boolean survivor;
 
     private final Set<String> replacedIds = new HashSet<>();
     private final Set<String> failedVolumes = new TreeSet<>();
@@ -123,6 +124,19 @@ final class LostNodeRestore {
     }
 
     /**
+     * Makes this a part of a takeover, after which the lost nodes may return.
+     *
+     * @param volumes those whose backup is newer than any copy
+     */
+    LostNodeRestore forSurvivor(Predicate<String> apps, Set<String> volumes, ExistingData choice) {
+        selected = apps;
+        selectedVolumes = volume -> volumes.contains(volume.name());
+        existing = choice;
+        survivor = true;
+        return this;
+    }
+
+    /**
      * Waits until each node with volumes or labels is back or replaced.
      *
      * @throws IOException if some volumes were not restored
@@ -170,7 +184,7 @@ final class LostNodeRestore {
             List<VolumeDetails> owned = volumes.stream()
                     .filter(volume -> isPinned(volume) && volume.ownerId().equals(lost.id()))
                     .toList();
-            boolean needed = !owned.isEmpty() || !lost.labels().isEmpty();
+            boolean needed = !owned.isEmpty() || !(survivor || lost.labels().isEmpty());
             if (lost.isReady() || replacedIds.contains(lost.id()) || !(needed || directories.containsKey(lost.id()))) {
                 continue;
             }
@@ -181,7 +195,9 @@ final class LostNodeRestore {
                     .toList();
             if (found.size() == 1) {
                 replacedIds.add(lost.id());
-                copyLabels(lost, found.getFirst().id());
+                if (needed) {
+                    copyLabels(lost, found.getFirst().id());
+                }
                 // Before the volumes, which would create the directories above them for root.
                 directories.getOrDefault(lost.id(), List.of()).forEach(app -> restoreDirectory(app, found.getFirst()));
                 directories.remove(lost.id());
@@ -253,7 +269,7 @@ final class LostNodeRestore {
             String standbyId =
                     volume.replication() == null ? "" : volume.replication().standbyId();
             for (Member standby : nodes) {
-                if (standby.isReady() && standby.id().equals(standbyId)) {
+                if (!survivor && standby.isReady() && standby.id().equals(standbyId)) {
                     throw new IOException("its standby " + standby.name()
                             + " has a replica, which may be newer than the backup; use it with \"skep volume adopt "
                             + name + " --node " + standby.name() + "\", or run \"skep volume restore " + name

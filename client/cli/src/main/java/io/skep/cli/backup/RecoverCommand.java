@@ -15,8 +15,12 @@ import io.skep.common.text.ControlCharacters;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
+import io.skep.store.Kind;
+import io.skep.store.StateExport;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.ProjectBackup;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -33,16 +37,23 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code skep recover}: brings a dead server back on a new machine. */
+/** {@code skep recover}: brings the apps of a dead server back, on a new machine or on a node that has survived. */
 @Command(
         name = "recover",
         description = {
-            "Bring a lost server back on a new machine, from its backup repository.",
-            "It installs Skep, shows the apps in the backup, restores them with their directories, names, certificates and users,"
-                    + " and waits until they answer. It is safe to repeat.",
+            "Bring the apps of a lost server back, on a new machine or on a node that has survived.",
+            "On a new machine, it installs Skep, shows the apps in the backup repository, and restores them with their directories,"
+                    + " names, certificates and users.",
+            "On a node of the cluster, it takes over as the only manager, and starts each stack on its newest copy or backup."
+                    + " A worker needs the password of skep app protect --share-state, or the repository.",
+            "It waits until the apps answer, and is safe to repeat.",
             "With --host, --context or DOCKER_HOST, it uses that Skep instead of installing one."
         },
-        footer = {"skep recover", "skep recover --repository sftp:backup@nas:/srv/skep --app photos --at 2026-03-01"},
+        footer = {
+            "skep recover",
+            "skep recover --node-is-off",
+            "skep recover --repository sftp:backup@nas:/srv/skep --app photos --at 2026-03-01"
+        },
         mixinStandardHelpOptions = true)
 public final class RecoverCommand implements Callable<Integer> {
     private static final Duration WORKER_TIMEOUT = Duration.ofMinutes(10);
@@ -99,12 +110,15 @@ public final class RecoverCommand implements Callable<Integer> {
     @Option(
             names = "--dry-run",
             description =
-                    "Only show what the repository has; reading it needs Skep, which is installed if it is missing")
+                    "Only show what would be brought back; reading the repository needs Skep, which is installed if it is missing")
     private boolean dryRun;
+
+    @Option(names = "--node-is-off", description = "On a surviving node: confirm that the lost nodes are switched off")
+    private boolean nodeIsOff;
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask before installing and restoring")
+            description = "Do not ask before installing and restoring; a takeover needs --node-is-off too")
     private boolean confirmed;
 
     /** Takes the unescaped streams, because the installation's progress moves the cursor. */
@@ -115,7 +129,6 @@ public final class RecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        RepositoryAccess repository = repositoryOptions.ask(terminal);
         boolean installed = !daemon.options().isEmpty()
                 || (!host.isNamed()
                         && Stream.of("DOCKER_HOST", "DOCKER_CONTEXT")
@@ -123,14 +136,47 @@ public final class RecoverCommand implements Callable<Integer> {
                                         .getOrDefault(name, "")
                                         .isEmpty()));
         if (installed) {
-            recover(daemon.api(), repository, null);
+            if (!takeOver(daemon.api(), null)) {
+                recover(daemon.api(), repositoryOptions.ask(terminal), null);
+            }
         } else {
             try (RecoveryHost.Session session = host.connect(raw)) {
-                session.install(confirmed);
-                recover(session.api(), repository, session);
+                if (!session.isMember() || !takeOver(session.api(), session)) {
+                    RepositoryAccess repository = repositoryOptions.ask(terminal);
+                    session.install(confirmed);
+                    recover(session.api(), repository, session);
+                }
             }
         }
         return CommandLine.ExitCode.OK;
+    }
+
+    /** Returns false, and does nothing, unless the machine is a node that has survived. */
+    private boolean takeOver(ApiClient api, RecoveryHost.@Nullable Session session)
+            throws IOException, InterruptedException {
+        SurvivorState survivor = SurvivorState.find(api, terminal, repositoryOptions, () -> {
+            if (session != null) {
+                session.install(confirmed);
+            }
+        });
+        if (survivor == null) {
+            return false;
+        }
+        SurvivorPlan plan = new SurvivorPlan(survivor.state(), survivor.nodeId(), survivor.status(), apps);
+        if (plan.isPlainRestore(repositoryOptions.isGiven())) {
+            return false;
+        } else if (at != null || !replaced.isEmpty()) {
+            throw new IOException("--at and --replace are for a new machine; take over without them, and then use"
+                    + " \"skep app restore --at\" for an earlier backup");
+        }
+        plan.requirePossible();
+        plan.lines().forEach(line -> terminal.out().println(ControlCharacters.escape(line)));
+        if (!dryRun) {
+            SurvivorRecovery recovery = new SurvivorRecovery(api, terminal, plan, survivor);
+            recovery.confirm(nodeIsOff, confirmed);
+            recovery.run(advertiseAddress, new ExistingData(terminal, existing), timeout);
+        }
+        return true;
     }
 
     private void recover(ApiClient api, RepositoryAccess repository, RecoveryHost.@Nullable Session session)
@@ -171,12 +217,21 @@ public final class RecoverCommand implements Callable<Integer> {
                             advertiseAddress);
             reserveNetworks(api, plan);
             restore(api, backup, repository, advertiseAddress.isEmpty() ? address : advertiseAddress)
-                    .run(content, false);
+                    .run(lost.getRole() == NodeRole.WORKER ? withNodeDown(backup, lost) : content, false);
         }
         if (session != null) {
             session.complete();
         }
         new AppRecovery(api, terminal, plan, new ExistingData(terminal, existing), at).run(timeout);
+    }
+
+    /** The restored cluster would wait for a worker to reconnect, before it lets another node have its apps. */
+    private static byte[] withNodeDown(StateBackup backup, Node lost) throws IOException {
+        Node.Builder down = lost.toBuilder();
+        down.getStatusBuilder().setState(NodeStatus.State.DOWN);
+        return new StateBackup(
+                        backup.header(), StateExport.withObject(backup.state(), Kind.NODE, lost.getId(), down.build()))
+                .encode();
     }
 
     private ClusterRestore restore(ApiClient api, StateBackup backup, RepositoryAccess repository, String address) {

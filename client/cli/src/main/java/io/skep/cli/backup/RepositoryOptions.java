@@ -54,6 +54,15 @@ final class RepositoryOptions {
             description = "The SFTP server's host keys, as ssh-keyscan prints them (default: root's on each node)")
     private @Nullable Path knownHostsFile;
 
+    boolean isGiven() {
+        return location != null;
+    }
+
+    @Nullable
+    Path passwordFile() {
+        return passwordFile;
+    }
+
     /** Like {@link #read}, but asks for a missing location. */
     RepositoryAccess ask(CommandContext terminal) throws IOException {
         if (location == null) {

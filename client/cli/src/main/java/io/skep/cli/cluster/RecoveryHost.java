@@ -90,6 +90,14 @@ public final class RecoveryHost {
             return api;
         }
 
+        /** Returns whether the machine runs Skep, and is in a cluster. */
+        public boolean isMember() throws IOException {
+            HostFacts facts = driver.observe();
+            return facts.daemon().isInstalled()
+                    && !facts.daemon().installation().interrupted()
+                    && facts.isMember();
+        }
+
         /** Installs Skep and restic unless they are there. Its settings and certificates are still in the backup. */
         public void install(boolean confirmed) throws IOException {
             HostFacts facts = driver.observe();

@@ -78,7 +78,7 @@ public class StackFailbackCommand implements Callable<Integer> {
         } else if (!dryRun) {
             VolumeTasks.await(text, daemon, List.of(), takeover.services());
             text.out().println("Stack " + stack + " is back home.");
-            new PeriodicProgress(text, daemon).printKept(volumes);
+            new PeriodicProgress(text, daemon::api).printKept(volumes);
         }
         if (format.isJson()) {
             terminal.printJson(JsonEncoder.object(takeover));

@@ -125,7 +125,7 @@ public class StackFailoverCommand implements Callable<Integer> {
 
     private void follow(CommandContext text, String stack, StackTakeover takeover)
             throws IOException, InterruptedException {
-        PeriodicProgress progress = new PeriodicProgress(text, target.daemon());
+        PeriodicProgress progress = new PeriodicProgress(text, target.daemon()::api);
         for (StackTakeover.Move move : takeover.moves()) {
             progress.awaitTakeover(move.volumes().getFirst(), move.to());
             progress.printKept(move.volumes());

@@ -122,6 +122,7 @@ public class StackProtectCommand implements Callable<Integer> {
             if (!yes) {
                 Confirmation.require(text, "nothing has changed");
             }
+            beforeChange(text);
             boolean restarts =
                     !directories.isEmpty() || result.data().stream().anyMatch(ProtectionDetails.Data::restarts);
             result = request(stack, false);
@@ -135,6 +136,7 @@ public class StackProtectCommand implements Callable<Integer> {
             if (!detach) {
                 result = await(text, stack, restarts);
             }
+            afterChange(text, api(), result);
         }
         if (format.isJson()) {
             terminal.printJson(JsonEncoder.object(result));
@@ -149,6 +151,11 @@ public class StackProtectCommand implements Callable<Integer> {
 
     /** Fills in options whose default is not the cluster's. */
     protected void setDefaults(ApiClient api, String stack, PeriodicOptions given) throws IOException {}
+
+    /** Runs once the plan has been confirmed. */
+    protected void beforeChange(CommandContext text) throws IOException {}
+
+    protected void afterChange(CommandContext text, ApiClient api, ProtectionDetails result) throws IOException {}
 
     private ApiClient api() {
         return target.daemon().api();

@@ -6,8 +6,8 @@ import io.skep.apitypes.volume.PeriodicDetails;
 import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
+import io.skep.http.ApiClient;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Follows the passes and failovers of periodically copied data, and prints each new status. */
@@ -28,11 +29,11 @@ public final class PeriodicProgress {
     private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
     private final CommandContext terminal;
-    private final DaemonClient daemon;
+    private final Supplier<ApiClient> api;
 
-    public PeriodicProgress(CommandContext terminal, DaemonClient daemon) {
+    public PeriodicProgress(CommandContext terminal, Supplier<ApiClient> api) {
         this.terminal = terminal;
-        this.daemon = daemon;
+        this.api = api;
     }
 
     public static String time(Instant time) {
@@ -120,6 +121,6 @@ public final class PeriodicProgress {
     }
 
     private ReplicationDetails inspect(String volume) throws IOException {
-        return daemon.api().call(VolumeReplicationRoutes.INSPECT.at(volume));
+        return api.get().call(VolumeReplicationRoutes.INSPECT.at(volume));
     }
 }

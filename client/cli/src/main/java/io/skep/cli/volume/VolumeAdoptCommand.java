@@ -53,7 +53,7 @@ final class VolumeAdoptCommand implements Callable<Integer> {
             terminal.out()
                     .println("Failing over to the copy from " + PeriodicProgress.time(replication.inSyncUntil())
                             + ", with all data that is copied with it.");
-            new PeriodicProgress(terminal, daemon).awaitTakeover(name, replication.standby());
+            new PeriodicProgress(terminal, daemon::api).awaitTakeover(name, replication.standby());
             terminal.out().println("Volume " + name + " is pinned to node " + printable(replication.standby()) + ".");
             return CommandLine.ExitCode.OK;
         }

@@ -169,7 +169,7 @@ final class VolumeReplicateCommand implements Callable<Integer> {
                                 .withBody(new PeriodicDetails.PassRequest(acceptEmpty)));
             }
             if (!detach) {
-                print(name, new PeriodicProgress(terminal, daemon).awaitPass(name, volume.getValue()));
+                print(name, new PeriodicProgress(terminal, daemon::api).awaitPass(name, volume.getValue()));
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.skep.agent.exec;
 
 import io.skep.agent.transport.ManagerConnector;
+import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
 import io.skep.wire.Config;
 import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.NodeDescription;
@@ -101,6 +102,11 @@ public interface TaskExecutor {
     /** Returns the operator for this node's volumes. */
     default VolumeOperator volumeOperator() {
         return VolumeOperator.NONE;
+    }
+
+    /** Lists the periodic copies that this node keeps as a standby. Blocks. */
+    default List<KeptCopy> keptCopies() throws IOException {
+        return List.of();
     }
 
     /** Removes all task resources after the node has left its swarm. Blocks until done. */

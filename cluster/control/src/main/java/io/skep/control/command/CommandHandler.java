@@ -171,6 +171,7 @@ public final class CommandHandler {
             case ROTATE_DATA -> rotations.rotate(transaction, now, command.getRotateData());
             case UPDATE_BALANCE -> BalanceCommands.update(transaction, now, command.getUpdateBalance());
             case SET_OWNER_FILES -> OwnerFilesCommands.set(transaction, command.getSetOwnerFiles());
+            case SHARE_STATE -> StateSharingCommands.share(transaction, command.getShareState());
             case SET_FLOATING_ADDRESS -> FloatingAddressCommands.set(transaction, command.getSetFloatingAddress());
             case UPDATE_PROXY -> ProxyCommands.update(transaction, command.getUpdateProxy());
             case UPDATE_PROXY_CERTIFICATES ->

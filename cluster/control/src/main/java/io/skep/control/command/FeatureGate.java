@@ -184,6 +184,8 @@ public final class FeatureGate {
                         ? new Feature("registering an operation on data", FeatureLevel.DATA_ACTIVITIES)
                         : null;
             case SET_PROJECT_LABELS -> new Feature("a name for a project", FeatureLevel.SAFEGUARDS);
+            case SHARE_STATE ->
+                command.getShareState().hasKey() ? new Feature("--share-state", FeatureLevel.SAFEGUARDS) : null;
             case RUN_JOB -> new Feature("skep job run", FeatureLevel.VOLUMES);
             case ROTATE_DATA ->
                 RotationCommands.changesVersion(state, command.getRotateData()) ? of(command.getRotateData()) : null;

@@ -14,10 +14,12 @@ import io.skep.wire.ClusterImagesGrpc;
 import io.skep.wire.ClusterRegistryGrpc;
 import io.skep.wire.DispatcherGrpc;
 import io.skep.wire.LogBrokerGrpc;
+import io.skep.wire.ManagerTakeoversGrpc;
 import io.skep.wire.NeededImagesGrpc;
 import io.skep.wire.NodeCAGrpc;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.ResourceAllocatorGrpc;
+import io.skep.wire.SharedStatesGrpc;
 import io.skep.wire.StandbyTasksGrpc;
 import io.skep.wire.VolumeLeasesGrpc;
 import io.skep.wire.VolumeWorkGrpc;
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class AuthorizationInterceptor implements ServerInterceptor {
     private static final Set<String> OPEN = Set.of(
             CAGrpc.getGetRootCACertificateMethod().getFullMethodName(),
+            ManagerTakeoversGrpc.getDescribeMethod().getFullMethodName(),
             NodeCAGrpc.getIssueNodeCertificateMethod().getFullMethodName(),
             NodeCAGrpc.getNodeCertificateStatusMethod().getFullMethodName());
     private static final Set<String> SERVICES_FOR_NODES = Set.of(
@@ -49,6 +52,7 @@ public final class AuthorizationInterceptor implements ServerInterceptor {
             NodeCallsGrpc.SERVICE_NAME,
             VolumeLeasesGrpc.SERVICE_NAME,
             ResourceAllocatorGrpc.SERVICE_NAME,
+            SharedStatesGrpc.SERVICE_NAME,
             StandbyTasksGrpc.SERVICE_NAME,
             VolumeWorkGrpc.SERVICE_NAME);
     /** The most frequent method reads the caller from the call attributes, and needs no context. */

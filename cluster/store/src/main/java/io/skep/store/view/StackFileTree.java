@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** A shipped file tree of a stack. The static methods find those that a cluster state refers to. */
 public record StackFileTree(String stack, String digest) {
@@ -77,6 +78,17 @@ public record StackFileTree(String stack, String digest) {
         for (Mount mount : task.getContainer().getMountsList()) {
             add(trees, service, mount.getVolumeOptions().getLabelsOrDefault(SkepLabel.FILES.key(), ""));
         }
+        return trees;
+    }
+
+    /** Returns those of the services that a node has to be ready to start. */
+    public static Set<StackFileTree> ofStandby(ClusterState state, String nodeId) {
+        Set<StackFileTree> trees = new TreeSet<>(ORDER);
+        Stream.ofNullable(state.nodes().get(nodeId))
+                .flatMap(node -> node.getStandbyDutiesList().stream())
+                .flatMap(duty -> Stream.ofNullable(state.services().get(duty.getServiceId())))
+                .map(Service::getSpec)
+                .forEach(spec -> trees.addAll(required(spec.getAnnotations(), spec.getTask())));
         return trees;
     }
 

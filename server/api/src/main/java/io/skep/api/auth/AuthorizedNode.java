@@ -6,6 +6,7 @@ import io.skep.common.NodeConditions;
 import io.skep.control.access.CallerPermissions;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SettingChecks;
+import io.skep.node.Survivor;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RemoteRegistry;
 import io.skep.registry.files.ManagerFileTrees;
@@ -79,6 +80,11 @@ public final class AuthorizedNode implements SwarmNode {
     @Override
     public String restore(RestoreRequest request) {
         return node.restore(request);
+    }
+
+    @Override
+    public Survivor survivor() {
+        return node.survivor();
     }
 
     @Override

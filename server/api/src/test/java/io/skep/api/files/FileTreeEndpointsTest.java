@@ -39,6 +39,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -264,7 +265,7 @@ class FileTreeEndpointsTest {
                 .isEqualTo("200 {\"Missing\":[\"" + digest("two") + "\",\"" + digest("abandoned") + "\"]}");
 
         now = now.plus(Duration.ofHours(4));
-        replicator.reconcileWorker();
+        replicator.reconcileWorker(Set.of());
         assertThat(storedFiles()).isEmpty();
     }
 

@@ -7,6 +7,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.data.activity.ActivityLeases;
 import io.skep.control.data.volume.RestoredVolumes;
 import io.skep.control.deployment.update.UpdateRecords;
+import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.Shutdowns;
@@ -16,6 +17,7 @@ import io.skep.store.Kind;
 import io.skep.store.StateExport;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
+import io.skep.wire.ManagerTakeover;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
@@ -30,6 +32,9 @@ public final class RestoredCluster {
     private static final long VERSIONS_PER_SECOND = 10_000;
 
     private static final Duration CLOCK_ERROR = Duration.ofHours(1);
+
+    /** The other workers are running, and hear of the new manager within seconds. */
+    private static final Duration TAKEOVER_WORKER_TIMEOUT = Duration.ofMinutes(1);
 
     private RestoredCluster() {}
 
@@ -87,6 +92,21 @@ public final class RestoredCluster {
             cluster.setFeatureLevel(Math.max(cluster.getFeatureLevel(), FeatureLevel.APPLICATIONS));
         }
         transaction.put(Kind.CLUSTER, cluster.build());
+        return transaction.commit();
+    }
+
+    /** Like {@link #prepare}, for a node of that cluster. Managers whose state lacks this takeover yield to it. */
+    public static ClusterState takenOverBy(String nodeId, StateBackup backup, Instant now) {
+        ClusterState restored = prepare(backup, TAKEOVER_WORKER_TIMEOUT, now);
+        Instant earliest = Times.of(backup.cluster().getTakeover().getAt()).plusSeconds(1);
+        Transaction transaction = new Transaction(restored, now);
+        transaction.put(
+                Kind.CLUSTER,
+                Lookups.requireCluster(restored).toBuilder()
+                        .setTakeover(ManagerTakeover.newBuilder()
+                                .setAt(Times.of(now.isBefore(earliest) ? earliest : now))
+                                .setManagerId(nodeId))
+                        .build());
         return transaction.commit();
     }
 

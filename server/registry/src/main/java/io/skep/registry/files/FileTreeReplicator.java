@@ -71,11 +71,11 @@ public final class FileTreeReplicator {
         }
     }
 
-    /** Lets the replica of a former manager expire. */
-    public void reconcileWorker() {
+    /** Lets the replica of a former manager expire, except for the trees that a takeover needs. */
+    public void reconcileWorker(Set<StackFileTree> kept) {
         complete.clear();
         if (isSweepDue()) {
-            retain(Set.of());
+            retain(kept);
         }
     }
 

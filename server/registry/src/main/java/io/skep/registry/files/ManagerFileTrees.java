@@ -1,12 +1,13 @@
 package io.skep.registry.files;
 
 import io.skep.common.files.FileTree;
+import io.skep.common.files.FileTreeSource;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.registry.files.FileTreeStore.InvalidContentException;
 import io.skep.store.ClusterState;
 import io.skep.store.view.StackFileTree;
-import io.skep.wire.Service;
+import io.skep.wire.Node;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,7 +19,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +81,20 @@ public final class ManagerFileTrees {
         }
     }
 
+    /** Completes a tree on a worker that may have to take over. */
+    public void fetchTree(StackFileTree tree, FileTreeSource manager) throws IOException {
+        if (!store.useIndex(tree)) {
+            try (InputStream index = manager.index(tree.stack(), tree.digest())) {
+                store.putIndex(tree, index);
+            }
+        }
+        for (FileTree.Part part : store.missingParts(tree)) {
+            try (InputStream content = manager.part(tree.stack(), tree.digest(), part)) {
+                store.putPart(tree.stack(), part.digest(), content);
+            }
+        }
+    }
+
     public void fetchPart(String stack, String digest) throws IOException {
         if (!store.usePart(stack, digest)) {
             peers.fetch(FileTreePeers.PART, stack, digest, content -> store.putPart(stack, digest, content));
@@ -130,9 +144,16 @@ public final class ManagerFileTrees {
         return openIndex(tree);
     }
 
-    /** Opens a part for a node. Throws {@link AccessDeniedException} unless one of its tasks uses the tree. */
+    /**
+     * Opens a part for a node. Throws {@link AccessDeniedException} unless one of its tasks uses the tree, or it is a
+     * standby that keeps the cluster state.
+     */
     public InputStream openPartFor(String nodeId, StackFileTree tree, String part) throws IOException {
-        authorize(nodeId, tree);
+        ClusterState state = peers.cluster().localState();
+        Node node = state.nodes().get(nodeId);
+        if (node == null || !node.hasSharedStateKey() || !isCheckedOn(state, nodeId, tree)) {
+            authorize(nodeId, tree);
+        }
         fetchIndex(tree);
         if (store.parts(tree).stream().noneMatch(each -> each.digest().equals(part))) {
             throw new AccessDeniedException(part, null, "not a part of tree " + tree.digest());
@@ -155,12 +176,7 @@ public final class ManagerFileTrees {
     }
 
     private static boolean isCheckedOn(ClusterState state, String nodeId, StackFileTree tree) {
-        return Stream.ofNullable(state.nodes().get(nodeId))
-                .flatMap(node -> node.getStandbyDutiesList().stream())
-                .flatMap(duty -> Stream.ofNullable(state.services().get(duty.getServiceId())))
-                .map(Service::getSpec)
-                .anyMatch(spec -> StackFileTree.required(spec.getAnnotations(), spec.getTask())
-                        .contains(tree));
+        return StackFileTree.ofStandby(state, nodeId).contains(tree);
     }
 
     private static boolean isUsedOn(ClusterState state, String nodeId, StackFileTree tree) {

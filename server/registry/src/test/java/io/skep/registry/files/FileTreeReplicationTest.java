@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -200,11 +201,11 @@ class FileTreeReplicationTest {
     void aFormerManagersReplicaExpires() throws IOException {
         TREE.storeIn(store);
         now = now.plus(FileTreeStore.RETENTION);
-        replicator.reconcileWorker();
+        replicator.reconcileWorker(Set.of());
         assertThat(store.missingParts(TREE.id())).isEmpty();
 
         passRetention();
-        replicator.reconcileWorker();
+        replicator.reconcileWorker(Set.of());
         assertThat(store.useTree(TREE.id())).isFalse();
     }
 }

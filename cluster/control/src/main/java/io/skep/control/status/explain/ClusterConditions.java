@@ -186,6 +186,7 @@ public final class ClusterConditions {
                         return service.getSpec().hasProxy();
                     }
                     if (condition.getType().equals(NodeCondition.Type.LOCAL_BACKUP.id())
+                            || condition.getType().equals(NodeCondition.Type.SHARED_STATE.id())
                             || condition.getType().equals(NodeCondition.Type.BACKGROUND_WORK.id())
                             || condition.getType().equals(NodeCondition.Type.LAN_DNS.id())
                             || condition.getType().equals(NodeCondition.Type.DEVICE_ROUTE.id())

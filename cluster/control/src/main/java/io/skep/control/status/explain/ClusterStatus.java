@@ -10,6 +10,7 @@ import io.skep.apitypes.status.Explanation;
 import io.skep.common.NodeCondition;
 import io.skep.common.text.HumanDuration;
 import io.skep.common.text.ShellWords;
+import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -114,20 +115,23 @@ public final class ClusterStatus {
                     .forEach(member -> details.add(nameOf(member) + " is unreachable at " + member.address()));
         }
         details.add("no task is started or replaced; other findings are from the last known state");
+        List<Hint> hints = new ArrayList<>(List.of(
+                new Hint("start and unlock the other managers, and check that they reach each other on port 2377", ""),
+                new Hint(
+                        "only if half or more of them are lost for good, run this on one survivor",
+                        "skep swarm init --force-new-cluster")));
+        if (visible.volumes().values().stream().anyMatch(PeriodicCopies::hasCopy)) {
+            hints.add(
+                    1,
+                    new Hint("if they are switched off, take over here with the copies of their data", "skep recover"));
+        }
         findings.add(new Finding(
                 FindingCode.QUORUM_LOST,
                 Severity.CRITICAL,
                 Subject.CLUSTER,
                 "no quorum: this manager has no leader",
                 details,
-                List.of(
-                        new Hint(
-                                "start and unlock the other managers, and check that they reach each other on port"
-                                        + " 2377",
-                                ""),
-                        new Hint(
-                                "only if half or more of them are lost for good, run this on one survivor",
-                                "skep swarm init --force-new-cluster"))));
+                hints));
     }
 
     private String nameOf(Member member) {

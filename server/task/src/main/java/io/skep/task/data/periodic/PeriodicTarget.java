@@ -95,6 +95,9 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
             emptied.freeSpace(stored);
             throw e;
         }
+        if (changed || !stored.record().hasAsOf()) {
+            stored.update(known -> known.setAsOf(order.getAsOf()));
+        }
         Map<String, TreeSize> sizes = copy.complete()
                 .orElseThrow(() -> new IOException("the copy is damaged; check the disk"))
                 .sizes();

@@ -1,5 +1,7 @@
 package io.skep.task.data.periodic;
 
+import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
+import io.skep.common.Times;
 import io.skep.engine.volume.StorageProbe;
 import io.skep.task.data.path.ClaimedPaths;
 import io.skep.task.data.path.PathSwap;
@@ -8,6 +10,8 @@ import io.skep.wire.VolumeClaim;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Checks between two passes that this node could still install its copies. It reads nothing in their trees. */
 public final class StoredCopyCheck {
@@ -19,6 +23,24 @@ public final class StoredCopyCheck {
     StoredCopyCheck(Path copies, ClaimedPaths paths) {
         this.copies = copies;
         this.paths = paths;
+    }
+
+    /** Lists the parts of the copies that have not been installed. */
+    public List<KeptCopy> list() throws IOException {
+        List<KeptCopy> parts = new ArrayList<>();
+        for (Path directory : PathSwap.entries(copies, _ -> true)) {
+            String id = String.valueOf(directory.getFileName());
+            StandbyRecord record = new StoredCopy(copies, id).record();
+            if (record.getInstallSuffix().isEmpty()) {
+                record.getRootsMap()
+                        .forEach((source, root) -> parts.add(new KeptCopy(
+                                id,
+                                source,
+                                root.getDirectory(),
+                                record.hasAsOf() ? Times.of(record.getAsOf()) : null)));
+            }
+        }
+        return parts;
     }
 
     /** Fails if the node has copies of a volume or a host path, and none is usable. One may await its deletion. */

@@ -1,0 +1,326 @@
+package io.skep.cli.backup;
+
+import io.skep.apitypes.backup.SurvivorStatus;
+import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
+import io.skep.backup.file.StateBackup;
+import io.skep.cli.command.TextTable;
+import io.skep.cli.volume.PeriodicProgress;
+import io.skep.common.Times;
+import io.skep.common.label.StackLabels;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.StateExport;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.CompleteCopy;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ProjectBackup;
+import io.skep.wire.ReportedProject;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Which nodes a survivor takes over from, and where the newest data of their apps is. */
+final class SurvivorPlan {
+    enum Source {
+        COPY,
+        BACKUP,
+        /** It may lack writes that the state does not tell of, so its owner decides. */
+        REPLICA,
+        NONE
+    }
+
+    /**
+     * Data that returns as a whole.
+     *
+     * @param holderId the node with the copy or the replica; otherwise empty
+     * @param time the writes since then are lost
+     */
+    record Part(
+            Set<String> apps,
+            List<VolumeRecord> volumes,
+            Source source,
+            String holderId,
+            @Nullable Instant time) {}
+
+    private final StateBackup backup;
+    private final ClusterState state;
+    private final String nodeId;
+    private final SurvivorStatus status;
+    private final List<String> selected;
+    private final List<Node> lost;
+    private final List<Part> parts;
+
+    /** @param selected the names of the apps to bring back; empty for all */
+    SurvivorPlan(StateBackup saved, String nodeId, SurvivorStatus status, List<String> selected) {
+        this.state = withCopyTimes(saved.state(), nodeId, status.copies());
+        this.backup = new StateBackup(saved.header(), state);
+        this.nodeId = nodeId;
+        this.status = status;
+        this.selected = selected;
+        this.lost = state.nodes().values().stream()
+                .filter(node -> !node.getId().equals(nodeId)
+                        && (node.getStatus().getState() == NodeStatus.State.DOWN
+                                || (!status.quorum() && node.getRole() == NodeRole.MANAGER)))
+                .sorted(Comparator.comparing(DisplayFormat::name))
+                .toList();
+        this.parts = findParts();
+    }
+
+    /** A saved state lacks the later passes. The images that it has recorded are then not those that wrote the copy. */
+    private static ClusterState withCopyTimes(ClusterState saved, String nodeId, List<KeptCopy> copies) {
+        Map<String, Instant> times = new HashMap<>();
+        copies.forEach(copy -> Stream.ofNullable(copy.copiedAt()).forEach(time -> times.put(copy.id(), time)));
+        ClusterState state = saved;
+        for (VolumeRecord volume : saved.volumes().values()) {
+            CompleteCopy copy = volume.getPeriodic().getCopy();
+            Instant time = times.get(copy.getLocation().getId());
+            if (time != null
+                    && copy.getLocation().getNodeId().equals(nodeId)
+                    && time.isAfter(Times.of(copy.getAsOf()))) {
+                VolumeRecord.Builder next = volume.toBuilder();
+                next.getPeriodicBuilder()
+                        .getCopyBuilder()
+                        .setAsOf(Times.of(time))
+                        .clearImages()
+                        .clearImagesPass();
+                state = StateExport.withObject(state, Kind.VOLUME, volume.getName(), next.build());
+            }
+        }
+        return state;
+    }
+
+    private List<Part> findParts() {
+        Map<List<String>, List<VolumeRecord>> groups = state.volumes().values().stream()
+                .filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED
+                        && !volume.getNodeId().isEmpty()
+                        && isLost(volume.getNodeId()))
+                .sorted(Comparator.comparing(VolumeRecord::getName))
+                .collect(Collectors.groupingBy(
+                        volume -> hasCopy(volume)
+                                ? List.of(volume.getPeriodic().getSet().getId())
+                                : List.of("", volume.getName()),
+                        LinkedHashMap::new,
+                        Collectors.toList()));
+        Map<String, Set<String>> users = new HashMap<>();
+        for (Task task : state.tasks().values()) {
+            Service service = state.services().get(task.getServiceId());
+            if (service != null) {
+                task.getVolumeClaimsList()
+                        .forEach(claim -> users.computeIfAbsent(claim.getName(), _ -> new TreeSet<>())
+                                .add(appName(service)));
+            }
+        }
+        return groups.values().stream().map(volumes -> part(volumes, users)).toList();
+    }
+
+    private static String appName(Service service) {
+        return service.getSpec()
+                .getAnnotations()
+                .getLabelsOrDefault(StackLabels.NAMESPACE, DisplayFormat.serviceName(service));
+    }
+
+    private boolean isLost(String id) {
+        return state.nodes().get(id) == null
+                || lost.stream().anyMatch(node -> node.getId().equals(id));
+    }
+
+    private boolean hasCopy(VolumeRecord volume) {
+        return !isLost(volume.getPeriodic().getCopy().getLocation().getNodeId());
+    }
+
+    private Part part(List<VolumeRecord> volumes, Map<String, Set<String>> users) {
+        Set<String> apps = new TreeSet<>();
+        for (VolumeRecord volume : volumes) {
+            apps.addAll(users.getOrDefault(volume.getName(), Set.of()));
+            if (!volume.getStack().isEmpty()) {
+                apps.add(volume.getStack());
+            }
+        }
+        VolumeRecord first = volumes.getFirst();
+        Instant saved = hasRepository() && volumes.stream().allMatch(VolumeRecord::hasLastBackup)
+                ? Collections.min(volumes.stream()
+                        .map(volume -> Times.of(volume.getLastBackup().getAt()))
+                        .toList())
+                : null;
+        CompleteCopy copy = first.getPeriodic().getCopy();
+        String replicaId = first.getReplication().getPair().getStandbyId();
+        if (hasCopy(first) && (saved == null || !saved.isAfter(Times.of(copy.getAsOf())))) {
+            return new Part(apps, volumes, Source.COPY, copy.getLocation().getNodeId(), Times.of(copy.getAsOf()));
+        } else if (!isLost(replicaId)) {
+            return new Part(apps, volumes, Source.REPLICA, replicaId, null);
+        }
+        return new Part(apps, volumes, saved == null ? Source.NONE : Source.BACKUP, "", saved);
+    }
+
+    /** Returns the state to take over with. */
+    StateBackup backup() {
+        return backup;
+    }
+
+    boolean hasRepository() {
+        return backup.cluster().getBackups().hasSettings();
+    }
+
+    List<Node> lostNodes() {
+        return lost;
+    }
+
+    /**
+     * Returns whether this is a restore from a repository, or the repetition of one: the node has a quorum that is from
+     * no takeover, and no lost data has a copy.
+     */
+    boolean isPlainRestore(boolean repositoryNamed) {
+        return status.quorum()
+                && !backup.cluster().getTakeover().getManagerId().equals(nodeId)
+                && (repositoryNamed || backup.cluster().hasReconnectUntil())
+                && parts.stream().noneMatch(part -> hasCopy(part.volumes().getFirst()));
+    }
+
+    /** Returns the data of the selected apps that comes from one kind of source. */
+    List<Part> parts(Source source) {
+        return parts.stream()
+                .filter(part -> part.source() == source
+                        && (selected.isEmpty() || part.apps().stream().anyMatch(selected::contains)))
+                .toList();
+    }
+
+    boolean movesData() {
+        return !parts(Source.COPY).isEmpty() || !parts(Source.BACKUP).isEmpty();
+    }
+
+    /** Returns the apps that stay down, because some of their data does not return. */
+    Set<String> blockedApps() {
+        return Stream.concat(parts(Source.NONE).stream(), parts(Source.REPLICA).stream())
+                .flatMap(part -> part.apps().stream())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    boolean includes(String app) {
+        return selected.isEmpty() || selected.contains(app);
+    }
+
+    void requirePossible() throws IOException {
+        SurvivorState.requireAlone(status);
+        if (status.quorum() && lost.isEmpty()) {
+            throw new IOException(
+                    "the cluster has a quorum, and no node is down; if one has just failed, try again in a few seconds");
+        }
+        Set<String> known = state.services().values().stream()
+                .map(SurvivorPlan::appName)
+                .collect(Collectors.toCollection(TreeSet::new));
+        for (String app : selected) {
+            if (!known.contains(app)) {
+                throw new IOException(
+                        "the cluster has no stack or service " + app + "; it has " + String.join(", ", known));
+            }
+        }
+    }
+
+    String nodeName(String id) {
+        Node node = state.nodes().get(id);
+        return node == null ? id : DisplayFormat.name(node);
+    }
+
+    String lostNames() {
+        return lost.stream().map(DisplayFormat::name).collect(Collectors.joining(", "));
+    }
+
+    static String source(VolumeRecord volume) {
+        return volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath();
+    }
+
+    List<String> lines() {
+        List<List<String>> rows = new ArrayList<>(List.of(List.of("APP", "DATA", "NEWEST", "LOSES")));
+        Stream.of(Source.values())
+                .flatMap(source -> parts(source).stream())
+                .flatMap(part -> part.volumes().stream().map(volume -> row(part, volume)))
+                .distinct()
+                .sorted(Comparator.comparing(List<String>::getFirst))
+                .forEach(rows::add);
+        List<String> lines = new ArrayList<>(
+                rows.size() == 1 ? List.of("No stack has data on a lost node.") : TextTable.lines(rows));
+        if (!status.manager()) {
+            lines.addFirst("The cluster state is from " + backup.createdAt() + "; later changes are lost.");
+        }
+        lines.add("");
+        lines.addAll(notes());
+        return lines;
+    }
+
+    private List<String> row(Part part, VolumeRecord volume) {
+        String newest = switch (part.source()) {
+            case COPY -> "copy on " + nodeName(part.holderId());
+            case BACKUP -> "backup";
+            case REPLICA -> "replica on " + nodeName(part.holderId());
+            case NONE -> "only on " + volume.getNodeName();
+        };
+        Instant time = part.time();
+        return List.of(
+                part.apps().isEmpty() ? "-" : String.join(", ", part.apps()),
+                source(volume),
+                newest,
+                time == null ? "-" : "the writes since " + PeriodicProgress.time(time));
+    }
+
+    private List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        parts(Source.NONE).stream()
+                .flatMap(part -> part.apps().stream())
+                .distinct()
+                .forEach(app -> notes.add(app + " has data without a copy or a backup, and waits for its node."));
+        for (Part part : parts(Source.REPLICA)) {
+            String name = part.volumes().getFirst().getName();
+            notes.add("The replica of " + name
+                    + " may lack the last writes. If the volume still waits afterwards, use it with: skep volume adopt "
+                    + name + " --node " + nodeName(part.holderId()));
+        }
+        for (Node node : lost) {
+            for (ReportedProject project : node.getDescription().getProjects().getProjectsList()) {
+                notes.add("Project " + project.getName() + " stays on " + DisplayFormat.name(node) + "."
+                        + backup.cluster().getBackups().getProjectsList().stream()
+                                .filter(saved -> saved.getNodeId().equals(node.getId())
+                                        && saved.getName().equals(project.getName())
+                                        && saved.getOutcome().hasSucceededAt())
+                                .map(ProjectBackup::getKey)
+                                .map(key -> " If that machine is gone for good, run: skep app restore " + key
+                                        + " --to NODE")
+                                .collect(Collectors.joining()));
+            }
+            if (!status.quorum()
+                    && node.getRole() == NodeRole.MANAGER
+                    && node.getDescription().getFeatureLevel() < FeatureLevel.SAFEGUARDS) {
+                notes.add(DisplayFormat.name(node) + " runs an older Skep, which would keep running the apps."
+                        + " Before you connect it again, run there: skep swarm leave --force");
+            }
+        }
+        Set<String> known = state.volumes().values().stream()
+                .map(volume -> volume.getPeriodic().getCopy().getLocation().getId() + " " + source(volume))
+                .collect(Collectors.toSet());
+        for (KeptCopy copy : status.copies()) {
+            Instant time = copy.copiedAt();
+            if (time != null && time.isAfter(backup.createdAt()) && !known.contains(copy.id() + " " + copy.source())) {
+                notes.add("This node has a copy of " + copy.source() + " from " + PeriodicProgress.time(time)
+                        + ", which the older cluster state does not know. It is not used, and stays in "
+                        + copy.directory() + ".");
+            }
+        }
+        return notes;
+    }
+}

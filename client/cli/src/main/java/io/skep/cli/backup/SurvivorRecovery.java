@@ -1,0 +1,206 @@
+package io.skep.cli.backup;
+
+import io.skep.apitypes.backup.RepositoryAccess;
+import io.skep.apitypes.backup.RestoredState;
+import io.skep.apitypes.backup.SurvivorStatus;
+import io.skep.apitypes.backup.TakeoverRoutes;
+import io.skep.apitypes.volume.VolumeOwnership;
+import io.skep.apitypes.volume.VolumeRoutes;
+import io.skep.cli.backup.SurvivorPlan.Part;
+import io.skep.cli.backup.SurvivorPlan.Source;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.Confirmation;
+import io.skep.cli.engine.JsonFields;
+import io.skep.cli.engine.ResponseText;
+import io.skep.cli.volume.PeriodicProgress;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiExchange;
+import io.skep.http.ApiStatusException;
+import io.skep.http.PollLoop;
+import io.skep.wire.VolumeRecord;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps of {@code skep recover} on a node that has survived. Each acts on what the cluster reports, so a second run
+ * continues the first.
+ */
+final class SurvivorRecovery {
+    private static final Duration POLL_PERIOD = Duration.ofMillis(500);
+
+    /** How long a standby has to register with the new manager, and to report that it can run the tasks. */
+    private static final Duration STANDBY_TIMEOUT = Duration.ofMinutes(1);
+
+    private final ApiClient api;
+    private final CommandContext terminal;
+    private final SurvivorPlan plan;
+    private final SurvivorState survivor;
+
+    /** Why apps are not back, by name. */
+    private final Map<String, String> failures = new TreeMap<>();
+
+    SurvivorRecovery(ApiClient api, CommandContext terminal, SurvivorPlan plan, SurvivorState survivor) {
+        this.api = api;
+        this.terminal = terminal;
+        this.plan = plan;
+        this.survivor = survivor;
+    }
+
+    /** Silence proves nothing, so {@code --yes} alone is not enough. */
+    void confirm(boolean nodeIsOff, boolean confirmed) throws IOException {
+        String names = JsonFields.printable(plan.lostNames());
+        if (survivor.status().quorum() && !plan.movesData()) {
+            // An earlier run has moved everything.
+            return;
+        } else if (nodeIsOff) {
+            if (!confirmed) {
+                Confirmation.require(terminal, "nothing has changed");
+            }
+        } else if (!Confirmation.answer(
+                        terminal,
+                        "A machine that is only cut off keeps running its apps. Switch off " + names
+                                + ", and type \"off\": ")
+                .equalsIgnoreCase("off")) {
+            throw new IOException("not confirmed, and nothing has changed; switch off " + names
+                    + ", and in a script use --node-is-off");
+        }
+    }
+
+    void run(String advertiseAddress, ExistingData existing, Duration timeout)
+            throws IOException, InterruptedException {
+        RepositoryAccess named = survivor.repository();
+        if (named != null && survivor.status().manager()) {
+            // The cluster must not be pointed at a repository that is not its own.
+            var _ = StateDownload.fromRepository(api, named, survivor.status().clusterId(), null);
+        }
+        if (!survivor.status().quorum()) {
+            takeOver(advertiseAddress);
+        }
+        // Otherwise the node has the shipped files, and the copies need not wait for a repository that may be gone.
+        if (named != null) {
+            loadFromRepository(named);
+        }
+        useCopies(timeout);
+        if (plan.hasRepository()) {
+            if (named == null) {
+                loadFromRepository(null);
+            }
+            useBackups(existing);
+        }
+        awaitAnswers(timeout);
+    }
+
+    private void takeOver(String advertiseAddress) throws IOException {
+        var _ = api.upload(
+                TakeoverRoutes.TAKE_OVER
+                        .at()
+                        .withQuery(new SurvivorStatus.Query(advertiseAddress))
+                        .uri(),
+                plan.backup().encode());
+        say("This node has taken over, and is now the only manager.");
+    }
+
+    /**
+     * Loads the images, shipped files and registry that only the lost nodes had. The repository may be lost too, which
+     * does not stop apps that have copies.
+     *
+     * @param repository null for the one that the cluster has
+     */
+    private void loadFromRepository(@Nullable RepositoryAccess repository) {
+        ClusterRestore restore = new ClusterRestore(
+                api, terminal, new RestoredState.Query(false, false, false, "", "", "", ""), plan.backup(), repository);
+        restore.resume();
+        try {
+            restore.finish();
+        } catch (IOException e) {
+            ResponseText.printWarnings(terminal, List.of(String.valueOf(e.getMessage())));
+        }
+    }
+
+    private void useCopies(Duration timeout) throws IOException, InterruptedException {
+        AppAnswers.awaitReady(api, survivor.nodeId(), timeout);
+        PeriodicProgress progress = new PeriodicProgress(terminal, () -> api);
+        for (Part part : plan.parts(Source.COPY)) {
+            String volume = part.volumes().getFirst().getName();
+            try {
+                beginFailover(volume, part.holderId());
+                progress.awaitTakeover(volume, plan.nodeName(part.holderId()));
+                say("Failed over "
+                        + part.volumes().stream()
+                                .map(SurvivorPlan::source)
+                                .distinct()
+                                .collect(Collectors.joining(", "))
+                        + " to node " + plan.nodeName(part.holderId()) + ".");
+            } catch (ApiExchange.UnreachableException e) {
+                throw e;
+            } catch (IOException e) {
+                failures.put(
+                        part.apps().isEmpty() ? volume : String.join(", ", part.apps()),
+                        String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    private void beginFailover(String volume, String standbyId) throws IOException, InterruptedException {
+        long end = System.nanoTime() + STANDBY_TIMEOUT.toNanos();
+        var _ = PollLoop.every(POLL_PERIOD).until(_ -> {
+            try {
+                return Optional.of(
+                        api.call(VolumeRoutes.ADOPT.at(volume).withBody(new VolumeOwnership.Adoption(standbyId))));
+            } catch (ApiStatusException e) {
+                if (System.nanoTime() - end >= 0) {
+                    throw e;
+                }
+                return Optional.empty();
+            }
+        });
+    }
+
+    private void useBackups(ExistingData existing) throws IOException, InterruptedException {
+        Set<String> volumes = plan.parts(Source.BACKUP).stream()
+                .flatMap(part -> part.volumes().stream())
+                .map(VolumeRecord::getName)
+                .collect(Collectors.toSet());
+        Map<String, String> replacements = new TreeMap<>();
+        plan.lostNodes().forEach(node -> replacements.put(node.getId(), survivor.nodeId()));
+        try {
+            new LostNodeRestore(api, terminal, replacements, null, null)
+                    .forSurvivor(plan::includes, volumes, existing)
+                    .run(Duration.ZERO);
+        } catch (ApiExchange.UnreachableException e) {
+            throw e;
+        } catch (IOException e) {
+            failures.put("volumes", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void awaitAnswers(Duration timeout) throws IOException, InterruptedException {
+        Set<String> blocked = plan.blockedApps();
+        if (failures.isEmpty()) {
+            failures.putAll(
+                    new AppAnswers(api, app -> plan.includes(app) && !blocked.contains(app), _ -> false, Set.of())
+                            .await(timeout));
+        }
+        failures.forEach((app, reason) -> terminal.err().println("  " + JsonFields.printable(app + ": " + reason)));
+        if (!failures.isEmpty()) {
+            throw new IOException("not all apps answer; fix the causes above, and run this command again");
+        }
+        say("The recovered apps answer."
+                + (blocked.isEmpty() ? "" : " For " + String.join(", ", blocked) + ", see: skep status"));
+        if (!plan.parts(Source.COPY).isEmpty()) {
+            say("When its node is back, take an app that has failed over home with: skep app failback NAME");
+        }
+    }
+
+    private void say(String line) {
+        terminal.out().println(JsonFields.printable(line));
+        terminal.out().flush();
+    }
+}

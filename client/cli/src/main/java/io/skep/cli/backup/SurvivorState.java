@@ -1,0 +1,108 @@
+package io.skep.cli.backup;
+
+import io.skep.apitypes.backup.RepositoryAccess;
+import io.skep.apitypes.backup.StateSharing;
+import io.skep.apitypes.backup.SurvivorStatus;
+import io.skep.apitypes.backup.TakeoverRoutes;
+import io.skep.backup.file.StateBackup;
+import io.skep.backup.file.age.AgeFile;
+import io.skep.backup.file.age.AgePassphrase;
+import io.skep.backup.file.age.AgePrivateKey;
+import io.skep.certs.CredentialException;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.SecretInput;
+import io.skep.common.json.JsonView;
+import io.skep.http.ApiClient;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The newest cluster state that a node of the cluster can get without a quorum: a manager's own, a worker's copy, or
+ * that of a backup.
+ *
+ * @param repository the one that the user has named, or null
+ */
+record SurvivorState(
+        String nodeId,
+        SurvivorStatus status,
+        StateBackup state,
+        @Nullable RepositoryAccess repository) {
+    /** Makes a node able to read a repository. */
+    interface Installer {
+        void install() throws IOException;
+    }
+
+    /** Returns null unless the machine is in a cluster, and its Skep can take over. */
+    static @Nullable SurvivorState find(
+            ApiClient api, CommandContext terminal, RepositoryOptions options, Installer installer) throws IOException {
+        JsonView swarm = api.get("/info").at("Swarm");
+        SurvivorStatus status =
+                swarm.text("LocalNodeState").equals("inactive") ? null : api.find(TakeoverRoutes.STATUS.at());
+        if (status == null) {
+            return null;
+        } else if (!status.quorum()) {
+            requireAlone(status);
+        }
+        String nodeId = swarm.text("NodeID");
+        if (status.manager()) {
+            return new SurvivorState(
+                    nodeId, status, StateDownload.current(api), options.isGiven() ? options.ask(terminal) : null);
+        }
+        StateBackup shared = options.isGiven() ? null : shared(api, terminal, options.passwordFile());
+        if (shared != null) {
+            return new SurvivorState(nodeId, status, shared, null);
+        } else if (!options.isGiven()) {
+            terminal.out().println("This worker has no copy of the cluster state, so it needs a backup.");
+        }
+        RepositoryAccess repository = options.ask(terminal);
+        installer.install();
+        byte[] content = StateDownload.fromRepository(api, repository, status.clusterId(), null);
+        return new SurvivorState(nodeId, status, StateBackup.decode(new ByteArrayInputStream(content)), repository);
+    }
+
+    static void requireAlone(SurvivorStatus status) throws IOException {
+        if (!status.otherManager().isEmpty()) {
+            throw new IOException("the cluster still runs: a manager responds at " + status.otherManager()
+                    + "; use \"skep app failover\" there, or this command if it has no quorum");
+        }
+    }
+
+    private static @Nullable StateBackup shared(ApiClient api, CommandContext terminal, @Nullable Path passwordFile)
+            throws IOException {
+        StateSharing.Copy copy = api.find(TakeoverRoutes.STATE.at());
+        if (copy == null) {
+            return null;
+        }
+        byte[] identity = new AgeFile(copy.lockedIdentity().toByteArray())
+                .decrypt(List.of(new AgePassphrase(
+                        password(terminal, passwordFile).strip(), AgePassphrase.WORK_FACTOR_DEFAULT)));
+        if (identity == null) {
+            throw new IOException("wrong password; use the one of the last \"skep app protect --share-state\", or take"
+                    + " the cluster state from a backup with --repository");
+        }
+        byte[] content = new AgeFile(copy.content().toByteArray())
+                .decrypt(AgePrivateKey.parseFile(new String(identity, StandardCharsets.US_ASCII)));
+        if (content == null) {
+            throw new IOException("this node's copy of the cluster state has another key; use --repository");
+        }
+        return StateBackup.decode(new ByteArrayInputStream(content));
+    }
+
+    private static String password(CommandContext terminal, @Nullable Path file) throws IOException {
+        String given = SecretInput.passphrase(file, terminal);
+        try {
+            return given != null
+                    ? given
+                    : new String(terminal.secrets().prompt("Password of the shared cluster state"));
+        } catch (CredentialException e) {
+            throw new IOException(
+                    "this node's copy of the cluster state needs the password of --share-state; use --password-file FILE, set "
+                            + SecretInput.PASSPHRASE_VARIABLE + ", or run this in a terminal",
+                    e);
+        }
+    }
+}

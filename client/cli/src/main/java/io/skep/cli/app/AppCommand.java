@@ -36,6 +36,7 @@ public final class AppCommand implements Runnable {
                 .addSubcommand(new AppProtectionCommands.Protect(terminal))
                 .addSubcommand(new AppProtectionCommands.FailOver(terminal))
                 .addSubcommand(new AppProtectionCommands.FailBack(terminal))
+                .addSubcommand(new AppMoveCommand(terminal, skep))
                 .addSubcommand(new AppNameCommand(terminal))
                 .addSubcommand(new AppPolicyCommand(terminal));
     }

@@ -22,11 +22,15 @@ final class AppProtectionCommands {
 
     private static String requireStack(DaemonClient daemon, String name) throws IOException {
         if (NamedApp.lookUp(daemon.api(), name).orElse(null) instanceof NamedApp.OfProject(ProjectSummary project)) {
-            throw new IOException(JsonFields.printable(project.reference())
-                    + " is a project, and only a stack can have a standby; convert it on its node with: skep cluster adopt --project "
-                    + ShellWords.quote(project.name()));
+            throw onlyForStacks(project, "have a standby");
         }
         return name;
+    }
+
+    static IOException onlyForStacks(ProjectSummary project, String action) {
+        return new IOException(JsonFields.printable(project.reference()) + " is a project, and only a stack can "
+                + action + "; convert it on its node with: skep cluster adopt --project "
+                + ShellWords.quote(project.name()));
     }
 
     @Command(

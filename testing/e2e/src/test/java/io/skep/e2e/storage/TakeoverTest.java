@@ -124,7 +124,7 @@ final class TakeoverTest {
         swarm.assertAllReady(standby);
 
         // Now the survivor is the only manager, and has its quorum.
-        sh(standby, "skep app failback album; skep volume replicate album_data --now")
+        sh(standby, "skep app move album --to " + home.name() + "; skep volume replicate album_data --now")
                 .expect();
         assertThat(sh(standby, RECOVER).expectFailure()).contains("no node is down");
         powerOff(home);

@@ -1,0 +1,73 @@
+package io.skep.e2e.install;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.DebianHost;
+import io.skep.e2e.lab.DebianLab;
+import io.skep.e2e.lab.FailureDiagnostics;
+import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.ProvisionedLab;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** From a laptop, an owner installs two machines, loses the manager, and gets it back with its role and its app. */
+@Tag("privileged")
+@Tag("slow")
+@ExtendWith(FailureDiagnostics.class)
+final class InstalledTakeoverTest {
+    private static final String STACK = """
+            services:
+              app:
+                image: bb:1
+                pull_policy: never
+                stop_signal: SIGKILL
+                command: sh -c 'hostname >>/data/starts; sync; exec sleep 1d'
+                hostname: "{{.Node.Hostname}}"
+                volumes: ["data:/data"]
+            volumes: {data: }
+            """;
+
+    @Test
+    void theWorkerTakesOverAndApplyGivesTheRolesBack() throws IOException {
+        try (DebianLab lab = new DebianLab("two")) {
+            List<DebianHost> hosts = lab.addBare(1, 2);
+            DebianHost home = hosts.getFirst();
+            ProvisionedLab laptop = new ProvisionedLab(lab);
+            String packages = "--package " + DebianLab.packages();
+            laptop.write("", "address: two1, role: manager", "address: two2");
+            laptop.apply(0, packages);
+            hosts.forEach(host ->
+                    host.dockerAsRoot("load", "-i", lab.image().toString()).expect());
+            Files.writeString(lab.laptop().resolve("compose.yaml"), STACK);
+            laptop.run(0, """
+                    export DOCKER_CONTEXT=home SKEP_BACKUP_PASSPHRASE=honey
+                    skep node pause two2; skep stack deploy notes; skep node resume two2
+                    skep app protect notes --yes --share-state""");
+
+            home.machine().disconnect();
+            laptop.run(0, "SKEP_BACKUP_PASSPHRASE=honey skep recover --yes --node-is-off two2");
+            assertThat(starts(hosts.getLast())).isEqualTo("two1\ntwo2");
+
+            home.machine().reconnect();
+            Await.untilEquals(
+                    "the old manager has yielded",
+                    LabSwarm.SOON,
+                    "",
+                    () -> home.dockerAsRoot("ps", "--quiet").expect());
+            laptop.apply(0, packages);
+            assertThat(laptop.nodes()).containsExactly("two1 Ready manager", "two2 Ready");
+            laptop.run(0, "skep app failback notes --context home");
+            assertThat(starts(home)).isEqualTo("two1\ntwo2\ntwo1");
+        }
+    }
+
+    private static String starts(DebianHost host) {
+        String id = host.dockerAsRoot("ps", "--quiet").expect();
+        return host.dockerAsRoot("exec", id, "cat", "/data/starts").expect();
+    }
+}

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Images that no registry has survive the node that they came from, in a cluster with one manager. */
 final class SpareImagesTest {
-    private final Lab lab = new Lab("spare");
+    private final Lab lab = new Lab("spim");
     private final LabSwarm swarm = new LabSwarm(lab);
 
     @AfterEach

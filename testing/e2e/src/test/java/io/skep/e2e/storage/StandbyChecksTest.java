@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("privileged")
 class StandbyChecksTest {
-    private final Lab lab = new Lab("verd");
+    private final Lab lab = new Lab("stch");
     private final LabSwarm swarm = new LabSwarm(lab);
     private final LabHost manager = lab.add(1);
     private final LabHost owner = lab.add(2);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("privileged")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class StoppedServiceDrainTest {
-    private final Lab lab = new Lab("idle");
+    private final Lab lab = new Lab("stdr");
     private final LabHost manager = lab.add(1);
     private final LabHost worker = lab.add(2);
 

@@ -2,6 +2,7 @@ package io.skep.api;
 
 import io.skep.api.usage.UsageHistory;
 import io.skep.common.NodeConditions;
+import io.skep.common.network.NetworkSettings;
 import io.skep.node.NodeCallResponder;
 import io.skep.node.NodeRunner;
 import io.skep.node.NodeSettings;
@@ -74,6 +75,7 @@ public final class InProcessNodes implements AutoCloseable {
                 "",
                 "",
                 List.of(),
+                NetworkSettings.DEFAULT,
                 "",
                 null,
                 null,

@@ -381,6 +381,7 @@ final class Daemon {
                 swarm.defaultAdvertiseAddress(),
                 swarm.advertiseAddress(),
                 swarm.managers().stream().map(HostAndPort::toString).toList(),
+                configuration.engine().networks(),
                 configuration.lan().interfaceName(),
                 lanNames(),
                 engine == null ? null : createProxy(engine),

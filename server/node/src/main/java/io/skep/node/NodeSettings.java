@@ -2,6 +2,7 @@ package io.skep.node;
 
 import io.skep.agent.exec.TaskExecutor;
 import io.skep.common.NodeConditions;
+import io.skep.common.network.NetworkSettings;
 import io.skep.proxy.NodeProxy;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param defaultAdvertiseAddress the address or interface to advertise if init or join gives none, or empty
  * @param advertiseAddress the address that replaces the stored advertise address at the next start, or empty
  * @param managerHints additional host:port addresses at which to look for managers
+ * @param networks those of the engine
  * @param lanInterface the interface whose addresses LAN DNS gives for this node; empty for the advertised one
  * @param lanNames the LAN DNS service; null if disabled
  * @param proxy the HTTPS proxy; null if this node runs no containers
@@ -43,6 +45,7 @@ public record NodeSettings(
         String defaultAdvertiseAddress,
         String advertiseAddress,
         List<String> managerHints,
+        NetworkSettings networks,
         String lanInterface,
         @Nullable LanDnsService lanNames,
         @Nullable NodeProxy proxy,

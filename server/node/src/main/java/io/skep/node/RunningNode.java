@@ -421,6 +421,8 @@ final class RunningNode implements AutoCloseable {
                                 .toList())
                 .setDevices(executor == null ? NodeDevices.getDefaultInstance() : executor.devices())
                 .addAllStandbyChecks(executor == null ? List.of() : executor.standbyChecks())
+                .setBip(settings.networks().bridge().ipv4().bridge())
+                .addAllHostGatewayIps(settings.networks().hostGateways())
                 .setStartMillis((int) settings.startTime().toMillis())
                 .setAnswersNames(settings.lanNames() != null)
                 .setLanDomain(

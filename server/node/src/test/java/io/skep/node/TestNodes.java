@@ -8,6 +8,7 @@ import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.certs.swarm.TrustRoot;
 import io.skep.common.NodeConditions;
+import io.skep.common.network.NetworkSettings;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode.InitRequest;
@@ -108,6 +109,7 @@ final class TestNodes implements AutoCloseable {
                 "",
                 advertise,
                 List.of(managerHints),
+                NetworkSettings.DEFAULT,
                 "",
                 null,
                 null,

@@ -17,7 +17,6 @@ import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;
-import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
@@ -210,11 +209,7 @@ public final class RecoverCommand implements Callable<Integer> {
             Node lost = Objects.requireNonNull(plan.lostNode());
             String address = session == null
                     ? ""
-                    : session.configure(
-                            backup.cluster().getOwnerFiles().toByteArray(),
-                            DisplayFormat.name(lost),
-                            lost.getStatus().getAddr(),
-                            advertiseAddress);
+                    : session.configure(backup.cluster().getOwnerFiles().toByteArray(), lost, advertiseAddress);
             reserveNetworks(api, plan);
             restore(api, backup, repository, advertiseAddress.isEmpty() ? address : advertiseAddress)
                     .run(lost.getRole() == NodeRole.WORKER ? withNodeDown(backup, lost) : content, false);

@@ -8,6 +8,7 @@ import io.skep.provision.host.HostConnector;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.plan.ClusterPlan;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,7 +49,7 @@ final class ClusterApplyOptions {
                 plan = provisioner.plan();
             }
             if (prepareRestore) {
-                String instructions = provisioner.prepareRestore(plan);
+                String instructions = provisioner.prepareRestore(plan, Map.of());
                 progress.finish();
                 progress.note(instructions);
                 return;

@@ -3,6 +3,7 @@ package io.skep.cli.cluster;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.engine.DaemonResponses;
+import io.skep.common.network.Subnet;
 import io.skep.http.ApiClient;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.apply.Provisioner;
@@ -16,11 +17,16 @@ import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.provision.ssh.ThisHost;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.NodeDescription;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -123,8 +129,9 @@ public final class RecoveryHost {
          * @param ownerFiles from the cluster's state; empty if {@code skep cluster} has never managed it
          * @return the address to advertise
          */
-        public String configure(byte[] ownerFiles, String lostName, String lostAddress, String advertise)
-                throws IOException {
+        public String configure(byte[] ownerFiles, Node lost, String advertise) throws IOException {
+            String lostName = DisplayFormat.name(lost);
+            String lostAddress = lost.getStatus().getAddr();
             SshTarget target = inventory.hosts().getFirst().target();
             // A cluster file must mean the same host on each computer.
             SshTarget named = ThisHost.isLoopback(target.host()) && target.port() == 0
@@ -138,12 +145,38 @@ public final class RecoveryHost {
             }
             inventory = recovery.writeKeys(named, lostName, lostAddress, advertise);
             String address = provision((provisioner, plan) -> {
-                var _ = provisioner.prepareRestore(plan);
+                var _ = provisioner.prepareRestore(
+                        plan,
+                        hostAddresses(
+                                lost.getDescription(), plan.hosts().getFirst().facts()));
                 return plan.hosts().getFirst().address();
             });
             progress.note(recovery.writeClusterFile(options.file(), named, lostName, lostAddress, address));
             options.remember(terminal, inventory.name());
             return address;
+        }
+
+        /**
+         * Apps reach their host by addresses such as 172.17.0.1. The default bridge would otherwise also take the
+         * subnet of a project's network.
+         */
+        private Map<String, Object> hostAddresses(NodeDescription lost, HostFacts facts) {
+            Map<String, Object> settings = new LinkedHashMap<>();
+            if (!lost.getBip().isEmpty()) {
+                Subnet bridge = Subnet.parse(lost.getBip());
+                if (facts.machine().addresses().stream()
+                        .anyMatch(
+                                link -> !link.isForContainers() && link.subnet().overlaps(bridge))) {
+                    progress.note("The default bridge gets another address than " + lost.getBip()
+                            + ", which overlaps a network of this machine.");
+                    return settings;
+                }
+                settings.put("bip", lost.getBip());
+            }
+            if (lost.getHostGatewayIpsCount() > 0) {
+                settings.put("host-gateway-ips", List.copyOf(lost.getHostGatewayIpsList()));
+            }
+            return settings;
         }
 
         /** Installs the programs and opens the ports that the restored cluster's settings need. */

@@ -244,8 +244,12 @@ public final class Provisioner {
         return context;
     }
 
-    /** Installs the first manager without creating a cluster, and returns the instructions for the restore. */
-    public String prepareRestore(ClusterPlan plan) throws IOException {
+    /**
+     * Installs the first manager without creating a cluster, and returns the instructions for the restore.
+     *
+     * @param ownSettings what the lost host had in its daemon.json, beside the settings of the cluster file
+     */
+    public String prepareRestore(ClusterPlan plan, Map<String, Object> ownSettings) throws IOException {
         List<String> problems = LostManagers.restoreProblems(plan);
         if (!problems.isEmpty()) {
             throw new IOException("nothing was changed: " + String.join("; ", problems));
@@ -255,7 +259,7 @@ public final class Provisioner {
                 .findFirst()
                 .orElseThrow();
         local.certificates().issue(plan.hosts());
-        prepare(manager);
+        prepare(manager.withOwnSettings(ownSettings));
         var _ = contexts.apply(plan, List.of(manager));
         return RestoreInstructions.text(inventory, manager, local.directory());
     }

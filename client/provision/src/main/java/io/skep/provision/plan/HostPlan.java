@@ -55,6 +55,24 @@ public record HostPlan(
                 some);
     }
 
+    /** Returns a plan that also writes settings as the host's own, which later plans keep, unless it has those keys. */
+    public HostPlan withOwnSettings(Map<String, Object> defaults) {
+        Map<String, @Nullable Object> values = new LinkedHashMap<>(settings.values());
+        defaults.forEach(values::putIfAbsent);
+        return new HostPlan(
+                host,
+                facts,
+                node,
+                replaced,
+                address,
+                certificateNames,
+                new DaemonSettings(values, settings.managed()),
+                rules,
+                dependencies,
+                skepPackage,
+                steps);
+    }
+
     /** Returns whether the host may store replicas of volumes. */
     public boolean canHoldReplicas() {
         return host.runsSkep() && settings.runsContainers();

@@ -87,23 +87,30 @@ final class ComposeServer implements AutoCloseable {
 
     /** Runs the installer of a release as the owner. */
     void installClient() {
+        installClient(host);
+    }
+
+    static void installClient(DebianHost host) {
         String release = host.directory() + "/release";
         Shell.run("cp", "-r", DebianLab.packages().toString(), release).expect();
-        type("sh " + release + "/install.sh; sync -f .");
+        host.followAsUser("sh " + release + "/install.sh; sync -f .", _ -> false)
+                .expect();
     }
 
     /** Boots empty hosts, for which the owner has an ssh key. */
     List<DebianHost> addHosts(int... numbers) {
         List<DebianHost> added = lab.addBare(numbers);
-        for (DebianHost other : added) {
-            host.shell("""
-                    install -m 600 key ~pi/.ssh/key
-                    echo "* $(cat key.pub)" >~pi/.ssh/known_hosts
-                    printf 'Host %1$s %2$s\\n HostName %2$s\\n IdentityFile ~/.ssh/key\\n' >>~pi/.ssh/config
-                    chown -R pi: ~pi/.ssh
-                    """.formatted(other.name(), other.address())).expect();
-        }
+        added.forEach(other -> configureSsh(host, other));
         return added;
+    }
+
+    static void configureSsh(DebianHost from, DebianHost to) {
+        from.shell("""
+                install -m 600 key ~pi/.ssh/key
+                echo "* $(cat key.pub)" >~pi/.ssh/known_hosts
+                printf 'Host %1$s %2$s\\n HostName %2$s\\n IdentityFile ~/.ssh/key\\n' >>~pi/.ssh/config
+                chown -R pi: ~pi/.ssh
+                """.formatted(to.name(), to.address())).expect();
     }
 
     ServerApp app(String name) {

@@ -74,6 +74,10 @@ final class ServerApp {
         assertThat(get("about")).as("the version and variable of " + name).isEqualTo(about);
     }
 
+    void awaitAbout() {
+        Await.untilEquals("the version and variable of " + name, TIMEOUT, about, () -> get("about"));
+    }
+
     /** Returns the longest time between two acknowledged rows since the last call. */
     Duration takeDowntime() {
         awaitRow();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
 import java.time.Instant;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -44,6 +45,32 @@ class HinderedRecoveryTest {
         fresh.exec("sh", "-ec", mountDisk + "; " + attachDevice).expect();
         assertThat(shop.sh(fresh, recover)).contains("All apps in the backup answer");
         assertThat(shop.sh(fresh, "docker exec radio cat /data/state")).isEqualTo("sound");
+    }
+
+    @Test
+    void replacesAWorkerWithoutWaitingForIt() {
+        LabHost manager = shop.lab.add(1);
+        LabHost worker = shop.lab.add(3);
+        manager.startWithContainers();
+        worker.startWithContainers();
+        LabSwarm swarm = new LabSwarm(shop.lab);
+        swarm.init(manager);
+        swarm.join(worker, "worker");
+        worker.load(shop.lab.image());
+        shop.sh(worker, """
+                docker run --detach --name sensor --restart always --stop-signal KILL --volume readings:/data bb:1 sleep 1d
+                docker exec sensor sh -c 'echo saved >/data/state'""");
+        Await.untilPrints(() -> manager.skep("app", "ls"), "sensor");
+        shop.sh(
+                manager,
+                "skep app policy " + worker.name()
+                        + " approved; skep backup configure --repository $RESTIC_REPOSITORY; skep backup run");
+        worker.powerOff();
+
+        LabHost fresh = shop.replace(manager);
+        assertThat(shop.sh(fresh, "skep recover --yes --repository $RESTIC_REPOSITORY --replace " + worker.name()))
+                .contains("All apps in the backup answer");
+        assertThat(shop.sh(fresh, "docker exec sensor cat /data/state")).isEqualTo("saved");
     }
 
     @Test

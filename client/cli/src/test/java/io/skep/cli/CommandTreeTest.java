@@ -26,6 +26,7 @@ class CommandTreeTest {
             "app start",
             "app stop",
             "app restart",
+            "app move",
             "app name",
             "app policy",
             "app restore",

@@ -33,8 +33,9 @@ class FixButtonsTest {
             + "|stack (following|history)|volume files|(\\w+ )*(logs|status|ls$)|.* --help).*");
 
     /** These need a host, a file or credentials. The last one would also reset the registry's other settings. */
-    private static final Pattern NEEDS_TERMINAL = Pattern.compile("skep (cluster|certs|compose|secret|node prune"
-            + "|swarm (init|leave|unlock)|proxy acme|volume (export|import)|.* --with-registry-auth|registry up).*");
+    private static final Pattern NEEDS_TERMINAL = Pattern.compile(
+            "skep (cluster|certs|compose|secret|recover|node prune"
+                    + "|swarm (init|leave|unlock)|proxy acme|volume (export|import)|.* --with-registry-auth|registry up).*");
 
     /** The beginnings that another expression completes, and a pattern. */
     private static final Pattern INCOMPLETE = Pattern.compile(

@@ -225,6 +225,17 @@ public final class SourceLeases implements AutoCloseable {
         }
     }
 
+    /** Finds out at once if the owner has turned pausing off, because the node could be cut off in the next seconds. */
+    private void renewEarly() {
+        try {
+            if (managers.knowsManagers() && !leased().isEmpty()) {
+                var _ = renew();
+            }
+        } catch (IOException e) {
+            LOG.debug("periodic copy: failed to renew the leases: {}", e.getMessage());
+        }
+    }
+
     private synchronized Map<String, SourceStanding> renew() throws IOException {
         Map<String, Source> ordered = new HashMap<>();
         holds.stream()
@@ -547,6 +558,9 @@ public final class SourceLeases implements AutoCloseable {
         @Override
         public void cancel() {
             holds.remove(this);
+            if (!stopping) {
+                Thread.ofVirtual().name("source-leases").start(SourceLeases.this::renewEarly);
+            }
         }
     }
 

@@ -87,14 +87,10 @@ final class ClusterFounder {
     /** Makes this manager the only one of its cluster, with all the state that it has. */
     String forceNewCluster(RunningNode before, InitRequest request) {
         try {
-            Setup setup = directory.setup().orElseThrow(() -> new IOException("skep-state.json is missing"));
-            SwarmAddresses addresses = SwarmAddresses.ofHost();
-            HostPort listen = addresses.listen(
-                    request.listenAddress().isEmpty() ? setup.listenAddress() : request.listenAddress());
-            HostPort advertise = addresses.advertise(
-                    request.advertiseAddress().isEmpty() ? setup.advertiseAddress() : request.advertiseAddress(),
-                    "",
-                    listen);
+            Setup setup = directory.requireSetup();
+            Setup next = setup.asOnlyManager(
+                    request.listenAddress().isEmpty() ? setup.listenAddress() : request.listenAddress(),
+                    request.advertiseAddress().isEmpty() ? setup.advertiseAddress() : request.advertiseAddress());
             UnlockKey unlockKey = before.unlockKey();
             before.close();
             NodeCredentials credentials = switch (directory.credentials().load(unlockKey)) {
@@ -102,23 +98,9 @@ final class ClusterFounder {
                 case Stored.Absent nothing -> throw new IOException("the node certificate is missing");
                 case Stored.Locked locked -> throw new IOException("the node key is locked");
             };
-            Setup next = new Setup(
-                    listen.toString(),
-                    advertise.toString(),
-                    SwarmAddresses.isLocal(advertise.host()),
-                    setup.dataPathAddress(),
-                    true);
             RunningNode node = nodes.onlyManager(credentials, unlockKey, next);
             onActive.accept(node);
-            try {
-                node.role().startManager(new Start.ForceNewCluster());
-                if (!node.role().awaitManagerReady(RunningNode.COMMAND_TIMEOUT)) {
-                    throw new SwarmException(
-                            Kind.INTERNAL, "the manager did not become ready within 20 s; see the daemon log");
-                }
-            } finally {
-                node.run();
-            }
+            node.runAsOnlyManager(new Start.ForceNewCluster());
             node.awaitRegistered();
             return node.nodeId();
         } catch (CommandException e) {

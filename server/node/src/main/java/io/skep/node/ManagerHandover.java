@@ -11,7 +11,6 @@ import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ManagerSettings.Start;
-import io.skep.node.SwarmAddresses.HostPort;
 import io.skep.node.SwarmDirectory.Setup;
 import io.skep.node.SwarmException.Kind;
 import io.skep.raft.RaftSettings;
@@ -70,7 +69,11 @@ final class ManagerHandover {
             directory.credentials().save(credentials, first.unlockKey());
             directory.replaceRaft();
             directory.saveManagers(List.of());
-            start(nodes.onlyManager(credentials, first.unlockKey(), setup));
+            RunningNode node = nodes.onlyManager(credentials, first.unlockKey(), setup);
+            onActive.accept(node);
+            node.runAsOnlyManager(new Start.Restart());
+            LOG.warn("swarm: this node has taken over, and is the only manager node.id={}", node.nodeId());
+            node.awaitRegistered();
         } catch (CommandException e) {
             throw SwarmErrors.of(e);
         } catch (IOException | CredentialException e) {
@@ -84,36 +87,9 @@ final class ManagerHandover {
     }
 
     private Setup managerSetup(RunningNode node, String advertiseAddress) throws IOException {
-        Setup setup = storedSetup();
-        SwarmAddresses addresses = SwarmAddresses.ofHost();
-        HostPort listen = addresses.listen(setup.listenAddress());
+        Setup setup = directory.requireSetup();
         String present = setup.advertiseAddress().isEmpty() ? node.advertisedHost() : setup.advertiseAddress();
-        HostPort advertise = addresses.advertise(advertiseAddress.isEmpty() ? present : advertiseAddress, "", listen);
-        return new Setup(
-                listen.toString(),
-                advertise.toString(),
-                SwarmAddresses.isLocal(advertise.host()),
-                setup.dataPathAddress(),
-                true);
-    }
-
-    private Setup storedSetup() throws IOException {
-        return directory.setup().orElseThrow(() -> new IOException("skep-state.json is missing"));
-    }
-
-    private void start(RunningNode node) throws IOException, CredentialException, InterruptedException {
-        onActive.accept(node);
-        try {
-            node.role().startManager(new Start.Restart());
-            if (!node.role().awaitManagerReady(RunningNode.COMMAND_TIMEOUT)) {
-                throw new SwarmException(
-                        Kind.INTERNAL, "the manager did not become ready within 20 s; see the daemon log");
-            }
-        } finally {
-            node.run();
-        }
-        LOG.warn("swarm: this node has taken over, and is the only manager node.id={}", node.nodeId());
-        node.awaitRegistered();
+        return setup.asOnlyManager(setup.listenAddress(), advertiseAddress.isEmpty() ? present : advertiseAddress);
     }
 
     /** Stops a superseded manager, and returns the credentials with which it continues as a worker. */
@@ -143,7 +119,7 @@ final class ManagerHandover {
         node.close();
         directory.saveManagers(List.of(successor.manager()));
         // First, so that the log is never opened again, whichever certificate a crash leaves.
-        directory.saveSetup(storedSetup().withManagerJoined(false));
+        directory.saveSetup(directory.requireSetup().withManagerJoined(false));
         directory.credentials().save(worker, null);
         directory.deleteRaft();
         return worker;

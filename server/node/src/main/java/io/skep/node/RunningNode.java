@@ -20,6 +20,7 @@ import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerChannels;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.agent.transport.ManagerTransport;
+import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;
@@ -29,6 +30,7 @@ import io.skep.common.network.Subnet;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.manager.Manager;
+import io.skep.manager.ManagerSettings.Start;
 import io.skep.node.SwarmDirectory.Setup;
 import io.skep.registry.ClusterRegistryClient;
 import io.skep.registry.RemoteRegistry;
@@ -119,16 +121,11 @@ final class RunningNode implements AutoCloseable {
         this.tasks = settings.executor() == null ? null : new FileTaskStore(directory.tasks());
         this.self = self;
         this.settings = settings;
-        this.registry = new ClusterRegistryClient(
-                known::all,
-                address -> new ManagerChannels(settings.version(), "", settings.clock())
-                        .transport(credentials.tls())
-                        .open(address));
-        this.remoteFileTrees = new RemoteFileTrees(
-                known::all,
-                address -> new ManagerChannels(settings.version(), "", settings.clock())
-                        .transport(credentials.tls())
-                        .open(address));
+        ManagerTransport managers = address -> new ManagerChannels(settings.version(), "", settings.clock())
+                .transport(credentials.tls())
+                .open(address);
+        this.registry = new ClusterRegistryClient(known::all, managers);
+        this.remoteFileTrees = new RemoteFileTrees(known::all, managers);
         this.rules = rules;
         this.credentials = credentials;
         this.known = known;
@@ -151,9 +148,7 @@ final class RunningNode implements AutoCloseable {
         this.sharedState = new SharedStateKeeper(
                 directory.sharedState(),
                 known,
-                address -> new ManagerChannels(settings.version(), "", settings.clock())
-                        .transport(credentials.tls())
-                        .open(address),
+                managers,
                 tree -> self.fileTrees().fetchTree(tree, remoteFileTrees),
                 settings.conditions());
     }
@@ -222,6 +217,20 @@ final class RunningNode implements AutoCloseable {
         threads.start("node-shared-state", () -> sharedState.run(threads));
         backups.schedule(threads, role::readyManager);
         role.wake();
+    }
+
+    /** Starts this node's manager as the only one, and then the rest, also if the manager fails. */
+    void runAsOnlyManager(Start start) throws IOException, CredentialException, InterruptedException {
+        try {
+            role.startManager(start);
+            if (!role.awaitManagerReady(COMMAND_TIMEOUT)) {
+                throw new SwarmException(
+                        SwarmException.Kind.INTERNAL,
+                        "the manager did not become ready within 20 s; see the daemon log");
+            }
+        } finally {
+            run();
+        }
     }
 
     private void replicateFileTrees() throws InterruptedException {

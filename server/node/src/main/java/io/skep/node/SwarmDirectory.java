@@ -6,6 +6,7 @@ import io.skep.certs.PrivateFiles;
 import io.skep.certs.swarm.NodeCredentialStore;
 import io.skep.common.json.JsonView;
 import io.skep.linux.AtomicFiles;
+import io.skep.node.SwarmAddresses.HostPort;
 import io.skep.wire.Peer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -73,6 +74,19 @@ final class SwarmDirectory {
                     managerJoined,
                     advertiseInterface,
                     interfaceName);
+        }
+
+        /** Resolves the addresses of a member that becomes the only manager. */
+        Setup asOnlyManager(String listenAt, String advertiseAt) {
+            SwarmAddresses addresses = SwarmAddresses.ofHost();
+            HostPort listen = addresses.listen(listenAt);
+            HostPort advertise = addresses.advertise(advertiseAt, "", listen);
+            return new Setup(
+                    listen.toString(),
+                    advertise.toString(),
+                    SwarmAddresses.isLocal(advertise.host()),
+                    dataPathAddress,
+                    true);
         }
 
         Setup withManagerJoined(boolean joined) {
@@ -152,6 +166,10 @@ final class SwarmDirectory {
                         setup.flag("manager_joined"),
                         setup.text("advertise_interface"),
                         setup.text("data_path_interface")));
+    }
+
+    Setup requireSetup() throws IOException {
+        return setup().orElseThrow(() -> new IOException("skep-state.json is missing"));
     }
 
     void saveSetup(Setup setup) throws IOException {

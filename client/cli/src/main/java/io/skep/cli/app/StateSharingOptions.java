@@ -61,11 +61,7 @@ final class StateSharingOptions {
 
     private static String prompt(CommandContext terminal) throws IOException {
         try {
-            String typed = new String(terminal.secrets().prompt("Password for a takeover"));
-            if (!typed.equals(new String(terminal.secrets().prompt("Repeat the password")))) {
-                throw new IOException("the passwords differ");
-            }
-            return typed;
+            return SecretInput.newPassword(terminal, "Password for a takeover");
         } catch (CredentialException e) {
             throw new IOException(
                     "--share-state needs a password; use --password-file FILE, set " + SecretInput.PASSPHRASE_VARIABLE

@@ -129,11 +129,10 @@ final class RepositoryOptions {
             return given;
         }
         try {
-            String typed = new String(terminal.secrets().prompt("Repository password"));
-            if (confirm && !typed.equals(new String(terminal.secrets().prompt("Repeat the password")))) {
-                throw new IOException("the passwords differ");
-            }
-            return typed;
+            String question = "Repository password";
+            return confirm
+                    ? SecretInput.newPassword(terminal, question)
+                    : new String(terminal.secrets().prompt(question));
         } catch (CredentialException e) {
             throw new IOException(
                     "the repository needs a password; use --password-file FILE, set " + PASSWORD_VARIABLE

@@ -34,6 +34,15 @@ public final class SecretInput {
         }
     }
 
+    /** Prompts for a new password twice. */
+    public static String newPassword(CommandContext terminal, String question) throws IOException, CredentialException {
+        String typed = new String(terminal.secrets().prompt(question));
+        if (!typed.equals(new String(terminal.secrets().prompt("Repeat the password")))) {
+            throw new IOException("the passwords differ");
+        }
+        return typed;
+    }
+
     /** Reads a small text file in any common encoding, with line feeds as line ends. */
     public static String read(Path file) throws IOException {
         if (Files.isDirectory(file)) {

@@ -41,24 +41,17 @@ public record HostPlan(
     public HostPlan withSteps(Predicate<HostStep> kept) {
         Map<HostStep, String> some = new LinkedHashMap<>(steps);
         some.keySet().removeIf(kept.negate());
-        return new HostPlan(
-                host,
-                facts,
-                node,
-                replaced,
-                address,
-                certificateNames,
-                settings,
-                rules,
-                dependencies,
-                skepPackage,
-                some);
+        return with(settings, some);
     }
 
     /** Returns a plan that also writes settings as the host's own, which later plans keep, unless it has those keys. */
     public HostPlan withOwnSettings(Map<String, Object> defaults) {
         Map<String, @Nullable Object> values = new LinkedHashMap<>(settings.values());
         defaults.forEach(values::putIfAbsent);
+        return with(new DaemonSettings(values, settings.managed()), steps);
+    }
+
+    private HostPlan with(DaemonSettings nextSettings, Map<HostStep, String> nextSteps) {
         return new HostPlan(
                 host,
                 facts,
@@ -66,11 +59,11 @@ public record HostPlan(
                 replaced,
                 address,
                 certificateNames,
-                new DaemonSettings(values, settings.managed()),
+                nextSettings,
                 rules,
                 dependencies,
                 skepPackage,
-                steps);
+                nextSteps);
     }
 
     /** Returns whether the host may store replicas of volumes. */

@@ -84,12 +84,7 @@ public final class StateBackupEndpoints {
     private RestoredState restore(RestoredState.Query query, InputStream body) {
         boolean dryRun = query.dryRun();
         boolean pause = query.pauseDeployments();
-        StateBackup backup;
-        try {
-            backup = StateBackup.decode(body);
-        } catch (IOException e) {
-            throw new ApiException(400, String.valueOf(e.getMessage()));
-        }
+        StateBackup backup = decode(body);
         boolean rehearsal = query.rehearsal() || backup.cluster().getRehearsal();
         Duration workerTimeout = rehearsal ? Duration.ZERO : workerTimeout(query.waitSeconds());
         ClusterAccess cluster = node.cluster();
@@ -120,6 +115,14 @@ public final class StateBackupEndpoints {
                 },
                 dryRun));
         return new RestoredState(nodeId, rehearsal, pause, changes, warnings);
+    }
+
+    static StateBackup decode(InputStream body) {
+        try {
+            return StateBackup.decode(body);
+        } catch (IOException e) {
+            throw new ApiException(400, String.valueOf(e.getMessage()));
+        }
     }
 
     private static Duration workerTimeout(String seconds) {

@@ -70,12 +70,7 @@ public final class TakeoverEndpoints {
     }
 
     private None takeOver(String advertiseAddress, InputStream body) throws IOException, InterruptedException {
-        StateBackup state;
-        try {
-            state = StateBackup.decode(body);
-        } catch (IOException e) {
-            throw new ApiException(400, String.valueOf(e.getMessage()));
-        }
+        StateBackup state = StateBackupEndpoints.decode(body);
         node.survivor().takeOver(state, advertiseAddress);
         return None.NONE;
     }

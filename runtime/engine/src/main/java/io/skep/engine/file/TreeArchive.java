@@ -237,7 +237,11 @@ public final class TreeArchive {
                         name.isEmpty() ? "." : name,
                         LinuxFiles.O_PATH | LinuxFiles.O_DIRECTORY | LinuxFiles.O_NOFOLLOW);
             } catch (LinuxException e) {
-                return;
+                if (e.errno() == LinuxException.ENOENT || e.errno() == LinuxException.ENOTDIR) {
+                    // Deleted or replaced since its status was read.
+                    return;
+                }
+                throw ConfinedRoot.translate(e, entryName);
             }
             try (DirectoryStream<Path> each =
                     Files.newDirectoryStream(ConfinedRoot.path(fd).resolve("."))) {

@@ -15,13 +15,17 @@ import org.jspecify.annotations.Nullable;
  * its clients' errors. Only one thread at a time may call it.
  *
  * <p>Each request is a line in the application's log. So a start page that has given no cause for concern for
- * {@value #CALM_SECONDS} seconds is requested less often. In the routing mesh, probes that the application does not
- * notice fill the gaps, and a client's error ends the calm.
+ * {@value #CALM_SECONDS} seconds is requested less often, and still less if its owner has asked for rare probes. In the
+ * routing mesh, probes that the application does not notice fill those gaps. A client's error ends the calm.
  */
 final class AppProber {
     static final int CALM_SECONDS = 600;
-    static final int CALM_PERIOD_IN_MESH = 300;
-    static final int CALM_PERIOD = 60;
+
+    /** The longest with which a hang, which takes two timeouts to confirm, is reported within 90 seconds. */
+    private static final int CALM_PERIOD = 30;
+
+    private static final int RARE_PERIOD_IN_MESH = 300;
+    private static final int RARE_PERIOD = 60;
 
     /** Good responses to clients replace probes only for so long, because the proxy judges them by their status. */
     private static final int SKIPPED_SECONDS_MAX = 60;
@@ -114,6 +118,8 @@ final class AppProber {
             calmSince = now;
         }
         boolean calm = target.isStartPage() && now - calmSince >= CALM_SECONDS;
+        boolean rests = calm && !target.probe().getRare() && now - requestedAt < CALM_PERIOD;
+        boolean rare = calm && target.probe().getRare();
         runners.keySet()
                 .removeIf(id -> vias.stream().noneMatch(via -> via.nodeId().equals(id)));
         for (Via via : vias) {
@@ -121,9 +127,9 @@ final class AppProber {
                     via.nodeId(),
                     id -> new ProbeRunner(target.subject().toBuilder().setViaNodeId(id)));
             boolean suspect = runner.isSuspect() || (via.own() && triggered);
-            if (suspect || via.regular()) {
+            if (suspect || (via.regular() && !rests)) {
                 runner.startIfDue(
-                        now, permits, () -> calm && isSpared(now, via) ? null : probe(now, via, suspect, oldest));
+                        now, permits, () -> rare && isSpared(now, via) ? null : probe(now, via, suspect, oldest));
             }
         }
     }
@@ -131,9 +137,9 @@ final class AppProber {
     /** Returns whether the application can do without this request. */
     private boolean isSpared(long now, Via via) {
         if (!target.inMesh()) {
-            return now - requestedAt < CALM_PERIOD;
+            return now - requestedAt < RARE_PERIOD;
         }
-        if (now - requestedAt >= CALM_PERIOD_IN_MESH) {
+        if (now - requestedAt >= RARE_PERIOD_IN_MESH) {
             return false;
         }
         ProbeResult knocked = via.transport().send(ProbeMethod.CONNECT, true);

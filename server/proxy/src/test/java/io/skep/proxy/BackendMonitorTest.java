@@ -177,11 +177,30 @@ class BackendMonitorTest {
     }
 
     @Test
-    void aCalmStartPageIsRequestedRarelyAndAClientsErrorEndsThat() throws Exception {
+    void anIdleStartPageIsRequestedOftenEnoughForAReportWithin90Seconds() throws Exception {
+        lab.route("idle", OK);
+        lab.start();
+        lab.config.getRoutesBuilder(0).setDirect(false);
+        lab.monitor.watch(lab.config.build(), Map.of());
+        assertThat(lab.after(AppProber.CALM_SECONDS)).isEmpty();
+        lab.requests.clear();
+
+        assertThat(lab.after(300)).isEmpty();
+        assertThat(requestsTo("idle")).isEqualTo(10);
+        lab.responses.put("idle", BUG);
+        assertThat(lab.after(60)).containsExactly("idle ROUTE ERROR_STATUS NONE");
+    }
+
+    @Test
+    void aStartPageWithRareProbesIsRequestedRarelyAndAClientsErrorEndsThat() throws Exception {
         // Without a backend in the mesh, it gets plain connections between the requests.
-        lab.route("meshed", OK);
-        lab.route("direct", OK);
-        lab.route("monitored", OK).getProbeBuilder().setPath("/health").setChosen(true);
+        lab.route("meshed", OK).getProbeBuilder().setRare(true);
+        lab.route("direct", OK).getProbeBuilder().setRare(true);
+        lab.route("monitored", OK)
+                .getProbeBuilder()
+                .setPath("/health")
+                .setChosen(true)
+                .setRare(true);
         lab.start();
         lab.config.getRoutesBuilder(0).setDirect(false);
         lab.monitor.watch(lab.config.build(), Map.of());

@@ -636,7 +636,7 @@ public enum SkepLabel {
             USER,
             7,
             OPERATOR,
-            "`off`, or `/PATH`, `PORT` and `PORT/PATH`, separated by commas",
+            "`off`, or `/PATH`, `PORT`, `PORT/PATH` and `rare`, separated by commas",
             "the path that Skep [requests](../operations/monitoring.md#probes) to see whether the service responds; a published port that it names is probed too"),
     PROXY_HOST(
             "io.skep.proxy.host",

@@ -37,7 +37,7 @@ final class AppProbeCommand extends ApiCommand {
             index = "2",
             arity = "0..1",
             paramLabel = "VALUE",
-            description = "PORT, PORT/PATH, /PATH or off, as for the label")
+            description = "PORT, PORT/PATH, /PATH, rare or off, as for the label")
     private String value = "";
 
     @Option(names = "--reset", description = "Forget the stored value, and use the label again")

@@ -17,15 +17,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The label {@code io.skep.probe}: {@code off}, or a list of {@code /PATH}, {@code PORT} and {@code PORT/PATH}.
+ * The label {@code io.skep.probe}: {@code off}, or a list of {@code /PATH}, {@code PORT}, {@code PORT/PATH} and
+ * {@code rare}.
  *
+ * @param rare whether an idle start page is requested rarely
  * @param paths by port, where {@link #MAIN} stands for an entry without one. Empty for the default path
  */
-public record ProbeLabel(boolean off, Map<Integer, String> paths) {
+public record ProbeLabel(boolean off, boolean rare, Map<Integer, String> paths) {
     static final int MAIN = 0;
     static final String OFF = "off";
 
-    private static final ProbeLabel DEFAULT = new ProbeLabel(false, Map.of());
+    private static final String RARE = "rare";
+    private static final ProbeLabel DEFAULT = new ProbeLabel(false, false, Map.of());
     private static final Pattern ENTRY = Pattern.compile("([1-9][0-9]{0,4})?(/.*)?");
     private static final int ENTRIES_MAX = 16;
 
@@ -57,10 +60,15 @@ public record ProbeLabel(boolean off, Map<Integer, String> paths) {
     private static @Nullable ProbeLabel parse(String text) {
         // YAML 1.1 reads an unquoted "off" as false.
         if (text.isEmpty() || text.equals(OFF) || text.equals("false")) {
-            return new ProbeLabel(!text.isEmpty(), Map.of());
+            return new ProbeLabel(!text.isEmpty(), false, Map.of());
         }
         Map<Integer, String> paths = new TreeMap<>();
+        boolean rare = false;
         for (String entry : text.split(",", -1)) {
+            if (entry.strip().equals(RARE)) {
+                rare = true;
+                continue;
+            }
             Matcher parts = ENTRY.matcher(entry.strip());
             if (entry.isBlank() || !parts.matches()) {
                 return null;
@@ -73,7 +81,7 @@ public record ProbeLabel(boolean off, Map<Integer, String> paths) {
                 return null;
             }
         }
-        return paths.size() > ENTRIES_MAX ? null : new ProbeLabel(false, paths);
+        return paths.size() > ENTRIES_MAX ? null : new ProbeLabel(false, rare, paths);
     }
 
     /** Rejects a value that is invalid, or names nothing to probe. The spec must have its host options resolved. */
@@ -83,7 +91,7 @@ public record ProbeLabel(boolean off, Map<Integer, String> paths) {
             throw invalid(
                     spec,
                     "expected off, or up to " + ENTRIES_MAX
-                            + " comma-separated entries such as /health, 8080 or 8080/health");
+                            + " comma-separated entries such as /health, 8080, 8080/health or rare");
         }
         for (int port : label.paths.keySet()) {
             if (port == MAIN) {

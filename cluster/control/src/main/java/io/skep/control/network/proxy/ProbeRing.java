@@ -173,7 +173,8 @@ public record ProbeRing(List<Node> nodes) {
 
     private static void add(
             Set<DeclaredPort> found, String serviceId, ServiceSpec spec, Node node, String address, PortConfig port) {
-        String path = ProbeLabel.of(spec).pathOf(spec, port);
+        ProbeLabel label = ProbeLabel.of(spec);
+        String path = label.pathOf(spec, port);
         if (path != null && !address.isEmpty() && !isTaken(node, port.getPublishedPort())) {
             found.add(DeclaredPort.newBuilder()
                     .setServiceId(serviceId)
@@ -183,7 +184,8 @@ public record ProbeRing(List<Node> nodes) {
                     .setTargetPort(port.getTargetPort())
                     .setProbe(RouteProbe.newBuilder()
                             .setPath(path.isEmpty() ? "/" : path)
-                            .setChosen(!path.isEmpty()))
+                            .setChosen(!path.isEmpty())
+                            .setRare(label.rare()))
                     .build());
         }
     }

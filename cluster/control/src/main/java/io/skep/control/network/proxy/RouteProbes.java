@@ -78,6 +78,7 @@ public final class RouteProbes {
             RouteProbe probe = RouteProbe.newBuilder()
                     .setPath(path.isEmpty() ? startPage(rule) : path)
                     .setChosen(!path.isEmpty())
+                    .setRare(label.rare())
                     .build();
             if (!onlyRedirects(rule)) {
                 rule.getHostsList().stream().limit(NAMES_MAX).forEach(host -> probes.put(host + rule.getPath(), probe));

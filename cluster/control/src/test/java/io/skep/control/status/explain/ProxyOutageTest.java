@@ -28,6 +28,7 @@ import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
+import io.skep.wire.DeclaredPort;
 import io.skep.wire.Mount;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.NodeStatus;
@@ -46,6 +47,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** From the reports of a task's node, the proxies and the leader's gossip, to the findings. */
@@ -419,7 +421,18 @@ class ProxyOutageTest {
                             + port.getProbe().getPath())
                     .containsExactly("10.0.0.2:9090/up");
         }
-        for (String value : List.of("health", "/a b", "/a|b", "/a\r\nb", "/a,/b", "22", "70000", "90,", "off,90")) {
+        for (String value : List.of("9090", "rare, 9090")) {
+            label(value);
+            Service web = cluster.service("web-id");
+            ProbeLabel.check(cluster.state(), web.getSpec());
+            assertThat(Stream.concat(
+                            RouteProbes.of(cluster.state(), web).values().stream(),
+                            ring.ports(cluster.state(), web).stream().map(DeclaredPort::getProbe)))
+                    .hasSizeGreaterThan(1)
+                    .allMatch(probe -> probe.getRare() == value.contains("rare"));
+        }
+        for (String value :
+                List.of("off,rare", "health", "/a b", "/a|b", "/a\r\nb", "/a,/b", "22", "70000", "90,", "off,90")) {
             label(value);
             assertThatThrownBy(() -> ProbeLabel.check(
                             cluster.state(), cluster.service("web-id").getSpec()))

@@ -28,17 +28,6 @@ public record ManagerSettings(
         KeyRing raftKeys,
         Start start,
         RaftTiming raftTiming) {
-    /** Settings with the default Raft timing. */
-    public ManagerSettings(
-            TlsIdentity identity,
-            InetSocketAddress listenAddress,
-            String advertiseAddress,
-            Path raftDirectory,
-            KeyRing raftKeys,
-            Start start) {
-        this(identity, listenAddress, advertiseAddress, raftDirectory, raftKeys, start, RaftTiming.DEFAULT);
-    }
-
     /** The start mode of a manager's Raft log. */
     public sealed interface Start {
         /**

@@ -29,7 +29,9 @@ final class FollowerProgress {
     long sentRound;
 
     long ackedRound;
+    /** The time of its last response, plus the pause that it has announced. */
     long lastContactMillis;
+
     boolean disconnected;
     long incarnation;
     long sentCommitIndex;

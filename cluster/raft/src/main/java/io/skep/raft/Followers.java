@@ -86,7 +86,7 @@ final class Followers {
     FollowerProgress recordResponse(String from, RaftMessage message) {
         FollowerProgress peer = peers.get(from);
         if (peer != null) {
-            peer.lastContactMillis = state.now;
+            peer.lastContactMillis = state.now + RaftTiming.pauseOf(message);
             peer.disconnected = false;
             if (peer.incarnation != message.getIncarnation()) {
                 if (peer.incarnation != 0) {

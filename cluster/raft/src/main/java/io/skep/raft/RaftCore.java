@@ -81,6 +81,7 @@ final class RaftCore {
     private long electionDeadline;
     private boolean contacted;
     private long contactMillis;
+    private long leaderPauseMillis;
     private boolean postponed;
     private int attempts;
     private final Set<String> votes = new HashSet<>();
@@ -359,7 +360,9 @@ final class RaftCore {
         if (state.role == Role.LEADER) {
             return followers.quorumActiveSince(state.now - state.timing.leaseMillis());
         }
-        return state.leader != null && contacted && state.now - contactMillis < state.timing.leaseMillis();
+        return state.leader != null
+                && contacted
+                && state.now - contactMillis < state.timing.leaseMillis() + leaderPauseMillis;
     }
 
     private void tick() {
@@ -617,9 +620,10 @@ final class RaftCore {
         }
         contacted = true;
         contactMillis = state.now;
+        leaderPauseMillis = RaftTiming.pauseOf(message);
         postponed = false;
         attempts = 0;
-        electionDeadline = state.now + electionTimeout();
+        electionDeadline = state.now + leaderPauseMillis + electionTimeout();
         return true;
     }
 

@@ -38,6 +38,7 @@ final class RaftOutput {
                         .setFromAddress(state.address)
                         .setTerm(state.term)
                         .setIncarnation(state.incarnation)
+                        .setPauseMillis(state.timing.pauseMillis())
                         .build());
     }
 

@@ -14,6 +14,7 @@ import io.skep.wire.RaftEntry;
 import io.skep.wire.RaftEntryType;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -70,6 +71,8 @@ final class RaftSimulation {
     private boolean removed;
     private int eventsNow;
     private int reads;
+
+    private RaftTiming timing = RaftTiming.DEFAULT;
 
     RaftSimulation(long seed, boolean trace) {
         this.seed = seed;
@@ -147,6 +150,26 @@ final class RaftSimulation {
             long until = now + 1300 + random.nextInt(3000);
             machines.values().forEach(machine -> machine.stalledUntil = until);
         });
+        runEvents();
+        checkConvergence();
+        return safety.elections() - before[0];
+    }
+
+    /** The leader stalls for a garbage collection, and later both followers do. Returns the elections since then. */
+    int electionsAfterCollections(Duration startTime) throws IOException {
+        faults = false;
+        timing = RaftTiming.DEFAULT.withStartTime(startTime);
+        form();
+        int[] before = new int[1];
+        long first = FIRST_FAULT_MILLIS + random.nextInt(1000);
+        at(first, () -> before[0] = safety.elections());
+        for (boolean leader : List.of(true, false)) {
+            at(
+                    first + (leader ? 0 : 4000),
+                    () -> machines.values().stream()
+                            .filter(machine -> machine.ready() == leader)
+                            .forEach(machine -> machine.stalledUntil = now + 1800));
+        }
         runEvents();
         checkConvergence();
         return safety.elections() - before[0];
@@ -493,15 +516,7 @@ final class RaftSimulation {
                     restore(opened.snapshot().getIndex());
                 }
                 RaftCore started = new RaftCore(
-                        id,
-                        address,
-                        RaftTiming.DEFAULT,
-                        LIMITS,
-                        random,
-                        opened.hardState(),
-                        opened.log(),
-                        opened.snapshot(),
-                        now);
+                        id, address, timing, LIMITS, random, opened.hardState(), opened.log(), opened.snapshot(), now);
                 core = started;
                 safety.started(id, started, stable);
                 trace("boot " + id + " in term " + opened.hardState().getTerm() + " with entries to "

@@ -2,6 +2,7 @@ package io.skep.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Runs the simulation for seeds 0 to {@code -Draft.seeds} (60). */
@@ -20,6 +21,18 @@ final class RaftSimulationTest {
             assertThat(new RaftSimulation(seed, false).electionsAfterStall())
                     .as("seed %d", seed)
                     .isZero();
+        }
+    }
+
+    @Test
+    void onlySlowHostsMayPauseWithoutAnElection() throws Exception {
+        for (int seed = 0; seed < 10; seed++) {
+            assertThat(new RaftSimulation(seed, false).electionsAfterCollections(Duration.ofSeconds(10)))
+                    .as("seed %d", seed)
+                    .isZero();
+            assertThat(new RaftSimulation(seed, false).electionsAfterCollections(Duration.ofSeconds(1)))
+                    .as("seed %d", seed)
+                    .isEqualTo(2);
         }
     }
 

@@ -13,6 +13,7 @@ import io.skep.node.SwarmAddresses.HostPort;
 import io.skep.raft.RaftSettings;
 import io.skep.raft.RaftStorageException;
 import io.skep.raft.RaftStorageException.Reason;
+import io.skep.raft.RaftTiming;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.RaftDirectoryState;
@@ -132,7 +133,8 @@ final class RoleReconciler {
                         at.advertise().toString(),
                         directory.raft(),
                         new RaftKeys(credentials),
-                        start),
+                        start,
+                        RaftTiming.DEFAULT.withStartTime(settings.startTime())),
                 own -> List.of(new TakeoverService(own), new SharedStateService(own)));
         managerLocation = at;
         managerReady = false;

@@ -26,7 +26,7 @@ class AppActionsTest {
             services:
               db:
                 image: localhost/bb:1
-                command: sleep 1d
+                command: sh -ec 'until test -e /data/damaged; do /bin/sleep 1; done; echo the data is damaged; exit 1'
                 stop_grace_period: 100ms
                 environment: [VERSION=NUMBER]
                 volumes: ["data:/data", "./uploads:/uploads"]
@@ -39,7 +39,7 @@ class AppActionsTest {
             services:
               db:
                 image: localhost/bb:1
-                command: sleep 1d
+                command: sh -ec 'until test -e /data/damaged; do /bin/sleep 1; done; echo the data is damaged; exit 1'
                 stop_signal: SIGKILL
                 restart: unless-stopped
                 volumes: ["data:/data", "./uploads:/uploads"]
@@ -260,7 +260,7 @@ class AppActionsTest {
     }
 
     @Test
-    void protectsAndFailsOverAStackAndAProject() throws IOException {
+    void takesAStackAndAProjectThroughACrashARestoreAndAFailover() throws IOException {
         LabHost worker = cluster.start(2);
         worker.docker("tag", "bb:1", "localhost/bb:1").expect();
         cluster.swarm().join(worker, "worker");
@@ -284,7 +284,10 @@ class AppActionsTest {
                 skep("node resume " + manager.name());
             }
             inTask(worker, "album", "echo photo >/data/rows");
+            configureBackups();
             open("app/album/data");
+            awaitFirstStart("stack");
+            crashAndRestore("stack", () -> inTask(worker, "album", "touch /data/damaged"));
             browser.press("Protect");
             awaitPlan("protect", "A failover loses about the last 15 min", "Only when you start it");
             choose("Periodic copies", "Every 5 minutes");
@@ -345,10 +348,37 @@ class AppActionsTest {
         skep("stack rm album --volumes --yes");
     }
 
+    private void awaitFirstStart(String kind) {
+        browser.awaitTextIn(".page-header", "running, not checked");
+        audit.check(kind + "-first-start");
+    }
+
+    /** Begins and ends on the app's tab "Data". */
+    private void crashAndRestore(String kind, Runnable damage) {
+        browser.press("Back up");
+        awaitPlan(kind + "-backup-before-crash", "Backs up");
+        browser.press("Back up");
+        finish(kind + "-backed-up");
+        damage.run();
+        browser.awaitTextIn(".page-header", "failing");
+        browser.awaitTextIn(".evidence", "the data is damaged");
+        audit.check(kind + "-crashed");
+        browser.press("Restore");
+        awaitPlan(kind + "-restore-after-crash", "You lose what was written to", "“data”");
+        browser.press("Restore");
+        finish(kind + "-restored");
+        browser.awaitText("It runs again");
+        audit.check(kind + "-recovering");
+    }
+
     private void protectProject(LabHost worker) throws IOException {
         composeUp(worker, "ledger");
         inProject(worker, "ledger", "echo first >/data/rows");
         openProject("ledger");
+        awaitFirstStart("project");
+        browser.press("Approve");
+        confirm("Approve", "Approve");
+        crashAndRestore("project", () -> inProject(worker, "ledger", "touch /data/damaged"));
         browser.press("Protect");
         awaitPlan("project-protect", "A failover loses about", "containers and files", "you allow this project");
         browser.press("Protect");

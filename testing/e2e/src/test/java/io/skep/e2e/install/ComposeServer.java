@@ -90,6 +90,23 @@ final class ComposeServer implements AutoCloseable {
         installClient(host);
     }
 
+    /** The same with an earlier release, whose client then installs that release's package. */
+    void installClient(EarlierRelease earlier) {
+        String release = host.directory() + "/earlier-release";
+        Shell.run(
+                        Duration.ofMinutes(10),
+                        Map.of(),
+                        List.of(
+                                earlier.build() + "/bin/package",
+                                "--fast",
+                                "--with-java",
+                                "--deb",
+                                "--client",
+                                release + "/skep.tar.gz"))
+                .expect();
+        type("sh " + release + "/install.sh");
+    }
+
     static void installClient(DebianHost host) {
         String release = host.directory() + "/release";
         Shell.run("cp", "-r", DebianLab.packages().toString(), release).expect();

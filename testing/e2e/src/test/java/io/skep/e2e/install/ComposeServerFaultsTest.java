@@ -11,6 +11,7 @@ import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -57,6 +58,37 @@ final class ComposeServerFaultsTest {
             server.host.reboot();
             server.assertOnDocker();
             cost.assertNoDataWasCopied();
+        }
+    }
+
+    @Test
+    void applyUpgradesAServerThatTheLastReleaseHasAdopted() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvold")) {
+            server.startAllApps("28");
+            server.installClient(EarlierRelease.V0_5_0);
+            server.type(ADOPT);
+            server.assertOnSkep();
+            String version = "docker version --format '{{.Server.Version}} {{json .Server.Components}}'";
+            assertThat(server.type(version)).contains(EarlierRelease.V0_5_0.version());
+            String containers = server.containers();
+            // The others look up a service's name, which waits for the daemon.
+            List<ServerApp> direct =
+                    Stream.of("photos", "wiki", "paste").map(server::app).toList();
+            direct.forEach(ServerApp::takeFailures);
+
+            server.installClient();
+            System.out.println("longest pauses during the upgrade: "
+                    + server.downtimes(() ->
+                            assertThat(server.type("skep cluster apply --yes")).contains(": upgraded")));
+            server.assertOnSkep();
+            assertThat(direct).flatMap(ServerApp::takeFailures).isEmpty();
+            assertThat(server.containers()).isEqualTo(containers);
+            assertThat(server.type(version)).doesNotContain(EarlierRelease.V0_5_0.version());
+            assertThat(server.type("skep cluster plan")).contains("No changes.");
+
+            server.host.reboot();
+            server.assertOnSkep();
+            leave(server);
         }
     }
 

@@ -8,8 +8,11 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
@@ -21,6 +24,7 @@ final class ServerApp {
     private final String name;
     private final InetSocketAddress address;
     private final List<String> acknowledged = new CopyOnWriteArrayList<>();
+    private final BlockingQueue<String> failures = new LinkedBlockingQueue<>();
     private final AtomicLong longestGapNanos = new AtomicLong();
     private String about;
     private volatile String lastResponse = "";
@@ -58,6 +62,8 @@ final class ServerApp {
                 longestGapNanos.accumulateAndGet(now - previous, Math::max);
                 previous = now;
                 acknowledged.add(Integer.toString(row));
+            } else {
+                failures.add(lastResponse);
             }
             LockSupport.parkNanos(PAUSE.toNanos());
         }
@@ -82,6 +88,13 @@ final class ServerApp {
     Duration takeDowntime() {
         awaitRow();
         return Duration.ofNanos(longestGapNanos.getAndSet(0));
+    }
+
+    /** Returns the responses and errors of the writes that have failed since the last call. */
+    List<String> takeFailures() {
+        List<String> taken = new ArrayList<>();
+        failures.drainTo(taken);
+        return taken;
     }
 
     private void awaitRow() {

@@ -25,6 +25,7 @@ record DockerPaths(Path docker, Path own, boolean writable) {
     private static final Path UNCOVERED = Path.of("/run/skep-docker");
 
     private static final Path STAGED = Path.of("/run/skep-docker-staged");
+    private static final String PURGE_SCRIPT = "/var/lib/docker/nuke-graph-directory.sh";
     private static final String RECORD = "docker-paths.json";
     private static final List<String> DIRECTORIES = List.of("volumes", "containers");
     private static final Path SERVICE = Path.of("/etc/systemd/system/skep-docker-paths.service");
@@ -126,6 +127,9 @@ record DockerPaths(Path docker, Path own, boolean writable) {
 
     private void mount() throws IOException, InterruptedException {
         boolean hasDocker = SearchPath.find("dockerd").isPresent();
+        if (!hasDocker) {
+            sealAndAwaitPurge();
+        }
         Files.createDirectories(docker);
         if (!HostMounts.isMounted(Files.createDirectories(UNCOVERED))) {
             HostCommand.run("mount", "--bind", "--make-private", docker.toString(), UNCOVERED.toString());
@@ -133,11 +137,13 @@ record DockerPaths(Path docker, Path own, boolean writable) {
         for (String directory : DIRECTORIES) {
             Path target = Files.createDirectories(docker.resolve(directory));
             Path source = Files.createDirectories(own.resolve(directory));
-            if (hasDocker && Files.isSameFile(source, target) && Files.isWritable(target) == writable) {
+            if (Files.isSameFile(source, target)
+                    && Files.isWritable(target) == (hasDocker && writable)
+                    && (hasDocker || !hasMountsBelow(target))) {
                 continue;
             }
             unmount(directory);
-            // Docker's package may be wiping the target right now, so the mount is read-only before it appears there.
+            // Somebody may be wiping the target right now, so the mount is read-only before it appears there.
             String staged = Files.createDirectories(STAGED).toString();
             String bind = hasDocker ? "--rbind" : "--bind";
             String propagation = hasDocker ? "--make-rslave" : "--make-private";
@@ -153,12 +159,47 @@ record DockerPaths(Path docker, Path own, boolean writable) {
         }
     }
 
-    private void unmount(String directory) throws IOException, InterruptedException {
+    /**
+     * The purge of Debian's package lists the mounts, unmounts them and wipes the data root. It fails if a mount comes
+     * or goes meanwhile, so they become read-only in place, and are replaced only after it.
+     */
+    private void sealAndAwaitPurge() throws IOException, InterruptedException {
+        for (String directory : DIRECTORIES) {
+            if (isShown(directory)) {
+                String target = docker.resolve(directory).toString();
+                try {
+                    HostCommand.run("mount", "--options", "remount,bind,ro", target);
+                    HostCommand.run("mount", "--make-private", target);
+                } catch (IOException _) {
+                    // It has just been unmounted, or a file is open for writing. The caller replaces it.
+                }
+            }
+        }
+        ProcessHandle.allProcesses()
+                .filter(process -> process.info()
+                        .arguments()
+                        .filter(words -> List.of(words).contains(PURGE_SCRIPT))
+                        .isPresent())
+                .forEach(process -> process.onExit().join());
+    }
+
+    private static boolean hasMountsBelow(Path target) throws IOException {
+        Path real = target.toRealPath();
+        return HostMounts.all().stream()
+                .map(HostMounts.MountInfo::target)
+                .anyMatch(each -> each.startsWith(real) && !each.equals(real));
+    }
+
+    private boolean isShown(String directory) throws IOException {
         Path target = docker.resolve(directory);
-        if (Files.isDirectory(target)
+        return Files.isDirectory(target)
                 && Files.isDirectory(own.resolve(directory))
-                && Files.isSameFile(target, own.resolve(directory))) {
-            HostCommand.run("umount", "--lazy", target.toString());
+                && Files.isSameFile(target, own.resolve(directory));
+    }
+
+    private void unmount(String directory) throws IOException, InterruptedException {
+        if (isShown(directory)) {
+            HostCommand.run("umount", "--lazy", docker.resolve(directory).toString());
         }
     }
 }

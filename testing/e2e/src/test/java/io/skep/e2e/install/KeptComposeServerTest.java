@@ -90,6 +90,9 @@ final class KeptComposeServerTest {
             String containers = server.containers().replaceAll("/clock .*\n", "");
             host.shell("""
                     cp /usr/bin/docker cli
+                    # Skep reacts at the worst moment, between the unmounting and the wiping.
+                    sed -i '/shopt -s dotglob/i timeout 10 systemctl start skep-docker-paths || true' /usr/share/docker.io/contrib/nuke-graph-directory.sh
+                    grep -q skep-docker-paths /usr/share/docker.io/contrib/nuke-graph-directory.sh
                     dpkg --purge --force-depends docker.io
                     install cli /usr/bin/docker
                     """).expect();

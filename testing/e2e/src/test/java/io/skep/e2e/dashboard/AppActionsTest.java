@@ -10,6 +10,7 @@ import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -360,15 +361,28 @@ class AppActionsTest {
         browser.press("Back up");
         finish(kind + "-backed-up");
         damage.run();
+        browser.press("Overview");
         browser.awaitTextIn(".page-header", "failing");
         browser.awaitTextIn(".evidence", "the data is damaged");
         audit.check(kind + "-crashed");
+        browser.press("Data");
         browser.press("Restore");
+        if (kind.equals("stack")) {
+            // Its button backs up only the volumes.
+            choose("What to restore", "Only “data”");
+        }
         awaitPlan(kind + "-restore-after-crash", "You lose what was written to", "“data”");
         browser.press("Restore");
         finish(kind + "-restored");
-        browser.awaitText("It runs again");
-        audit.check(kind + "-recovering");
+        browser.press("Overview");
+        Await.untilMatches(
+                "a stable run",
+                Duration.ofMinutes(3),
+                () -> browser.text(".page-header"),
+                header -> header.contains("running, not checked"));
+        browser.awaitText("1 incident in");
+        audit.check(kind + "-recovered");
+        browser.press("Data");
     }
 
     private void protectProject(LabHost worker) throws IOException {

@@ -28,11 +28,16 @@ public final class BackupWarnings {
 
     /** Returns the warnings about the latest backup of a volume. */
     public static List<String> ofLatest(VolumeRecord volume) {
+        return ofLatest(volume.getName(), volume);
+    }
+
+    /** The same for data that its owner knows by another name: that of its volume, or its host path. */
+    public static List<String> ofLatest(String source, VolumeRecord volume) {
         BackupVerdict verdict = BackupRecords.verdict(volume);
-        String subject = "the backup of volume " + volume.getName();
+        String subject = "the backup of " + (source.startsWith("/") ? "" : "volume ") + source;
         List<String> warnings = new ArrayList<>();
         if (!verdict.getSuspicion().isEmpty()) {
-            warnings.add(suspicion(volume, verdict) + "; if that is intended, run \"" + acceptCommand(volume) + "\"");
+            warnings.add(suspicion(subject, verdict) + "; if that is intended, run \"" + acceptCommand(volume) + "\"");
         } else if (verdict.getNoFiles()) {
             warnings.add(subject + " has no files");
         }
@@ -63,7 +68,7 @@ public final class BackupWarnings {
                             FindingCode.BACKUP_SUSPECT,
                             Severity.WARNING,
                             subject,
-                            suspicion(volume, verdict),
+                            suspicion("the backup of volume " + name, verdict),
                             List.of(),
                             hints)
                     .withKey("content"));
@@ -85,8 +90,8 @@ public final class BackupWarnings {
         return "skep backup accept " + ShellWords.quote(volume.getName());
     }
 
-    private static String suspicion(VolumeRecord volume, BackupVerdict verdict) {
-        return "the backup of volume " + volume.getName() + " " + verdict.getSuspicion()
+    private static String suspicion(String subject, BackupVerdict verdict) {
+        return subject + " " + verdict.getSuspicion()
                 + (verdict.getSoundSnapshot().isEmpty()
                         ? ""
                         : "; the last sound one, snapshot " + verdict.getSoundSnapshot() + ", is kept");

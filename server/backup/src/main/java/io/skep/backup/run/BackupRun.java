@@ -214,7 +214,8 @@ public final class BackupRun {
                     .ifPresent(record -> {
                         ProjectBackups.Names names = new ProjectBackups.Names(state);
                         ProjectBackups.data(record)
-                                .forEach(data -> warnings.addAll(BackupWarnings.ofLatest(data.asVolume(names))));
+                                .forEach(data -> warnings.addAll(
+                                        BackupWarnings.ofLatest(data.saved().getSource(), data.asVolume(names))));
                         record.getOmissionsList().stream()
                                 .filter(AppBackup.Omission::getBlocksStart)
                                 .forEach(omission -> warnings.add(

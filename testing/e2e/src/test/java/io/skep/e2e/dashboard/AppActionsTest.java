@@ -359,6 +359,7 @@ class AppActionsTest {
         browser.press("Back up");
         awaitPlan(kind + "-backup-before-crash", "Backs up");
         browser.press("Back up");
+        browser.awaitTextIn("dialog", "“./uploads” of", "has no files");
         finish(kind + "-backed-up");
         damage.run();
         browser.press("Overview");
@@ -499,7 +500,7 @@ class AppActionsTest {
     private void awaitPlan(String step, String... texts) {
         browser.awaitTextIn("dialog", texts);
         audit.check("action-" + step);
-        assertThat(browser.text("dialog")).doesNotContainPattern("[a-z]_(data|uploads)");
+        assertThat(browser.text("dialog")).doesNotContainPattern("[a-z]_(data|uploads)|bind-");
     }
 
     private void finish(String step) {

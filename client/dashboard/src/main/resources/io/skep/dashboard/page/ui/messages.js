@@ -11,6 +11,7 @@ import { breakable, notice, whenLoaded } from './components.js';
 const TERMINAL_SYNTAX = /(?<![\w-])(--[a-z]|skep [a-z])/;
 const QUOTED_COMMAND = /"skep [a-z][^"]*"/g;
 const GENERATED_NAME = /(?<![\w/.-])[a-z0-9][\w-]*_[\w-]+(?![\w/-]|\.\w)/gi;
+const BACKED_UP_PATH = /(?<=backup of )\/\S+/g;
 const TIME = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g;
 const DIGEST = /@(sha256:)?[0-9a-f]{7,}\b/g;
 const SNAPSHOT = /\bsnapshot [0-9a-f]{8,}\b/g;
@@ -36,7 +37,8 @@ export const plainText = (message) => withoutTerminalAdvice(message)
   .replace(DIGEST, '')
   .replace(SNAPSHOT, 'the backup')
   .replace(TIME, (time) => formatDateTime(time))
-  .replace(GENERATED_NAME, (name, offset, text) => (text.slice(0, offset).endsWith('service ') ? name : dataList([name])));
+  .replace(GENERATED_NAME, (name, offset, text) => (text.slice(0, offset).endsWith('service ') ? name : dataList([name])))
+  .replace(BACKED_UP_PATH, (path) => dataList([path]));
 
 /** @param {string} message */
 export const sentence = (message) => (/^https?:/.test(message) ? plainText(message) : capitalize(plainText(message))).replace(/(?<![.?!])$/, '.');

@@ -117,6 +117,9 @@ final class ProxyNamePolicy {
         ProxySettings settings = RouteTable.settings(state);
         return (ProxySyntax.isWildcard(host) && ProxySyntax.overlap(host, settings.getDashboardHost()))
                 || settings.getExternalRoutesList().stream()
-                        .anyMatch(route -> overlaps(route.getRule().getHostsList(), host));
+                        .anyMatch(route -> overlaps(route.getRule().getHostsList(), host))
+                || state.nodes().values().stream()
+                        .flatMap(node -> node.getProjectNames().getClaimsList().stream())
+                        .anyMatch(claim -> overlaps(claim.getRule().getHostsList(), host));
     }
 }

@@ -12,7 +12,9 @@ import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
+import io.skep.wire.Node;
 import io.skep.wire.Service;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -42,6 +44,9 @@ class KeyAccessTest {
         "tls.names, mqtt.home, outside your operator scope",
         "tls.names, skep.home, outside your operator scope",
         "tls.names, nas.home, outside your operator scope",
+        "tls.names, photos.home, outside your operator scope",
+        "tls.names, x.wiki.home, outside your operator scope",
+        "proxy.host, x.wiki.home, outside your operator scope",
         "proxy.host, *.mail.home, outside your operator scope",
         "proxy.host, mqtt.home, outside your operator scope"
     })
@@ -65,7 +70,16 @@ class KeyAccessTest {
         Service.Builder own = ControlFixtures.service("own", 0);
         own.getSpecBuilder().getAnnotationsBuilder().putLabels("team", "shop");
         own.getSpecBuilder().getProxyBuilder().addHosts("own.home");
+        Node.Builder withProjects = ControlFixtures.node("oak");
+        for (String host : List.of("photos.home", "*.wiki.home")) {
+            withProjects
+                    .getProjectNamesBuilder()
+                    .addClaimsBuilder()
+                    .getRuleBuilder()
+                    .addHosts(host);
+        }
         world.change(transaction -> {
+            transaction.put(Kind.NODE, withProjects.build());
             transaction.put(Kind.CLUSTER, cluster.build());
             transaction.put(Kind.SERVICE, bank.build());
             transaction.put(Kind.SERVICE, own.build());

@@ -1,6 +1,8 @@
 package io.skep.control.cluster;
 
 import io.skep.common.text.HumanDuration;
+import io.skep.control.data.volume.PeriodicCopies;
+import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -120,6 +122,10 @@ public final class DownWorkerReaper implements Loop {
             volume.getStaleCopiesList().stream()
                     .filter(copy -> !copy.getDeleting())
                     .forEach(copy -> ids.add(copy.getNodeId()));
+            // If the owner's disk has failed, one of these is the last copy.
+            ids.add(Replicas.pair(volume).getStandbyId());
+            Replicas.kept(volume).forEach(replica -> ids.add(replica.getNodeId()));
+            PeriodicCopies.locations(volume).forEach(location -> ids.add(location.getNodeId()));
         }
         return ids;
     }

@@ -14,6 +14,7 @@ import io.skep.wire.Node;
 import io.skep.wire.NodePolicy;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.RetiredReplica.Action;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.UpdateBalance;
 import io.skep.wire.VolumeRecord;
@@ -97,6 +98,32 @@ final class DownWorkerReaperTest {
         assertThat(Lookups.requireCluster(world.state()).getBlacklistedCertificatesMap())
                 .containsOnlyKeys("gone");
         assertThat(DownWorkerReaper.kept(world.state())).containsExactly("host-copy", "host-owner");
+    }
+
+    @Test
+    void keepsWorkersWithAReplicaOrAPeriodicCopy() {
+        VolumeRecord.Builder replicated =
+                VolumeRecord.newBuilder().setName("db").setNodeId("owner");
+        replicated.getReplicationBuilder().getPairBuilder().setStandbyId("replica");
+        replicated.getReplicationBuilder().addRetiredBuilder().setNodeId("kept").setAction(Action.KEEP);
+        replicated.getReplicationBuilder().addRetiredBuilder().setNodeId("gone").setAction(Action.DELETE);
+        VolumeRecord.Builder copied = VolumeRecord.newBuilder().setName("files").setNodeId("owner");
+        copied.getPeriodicBuilder()
+                .getCopyBuilder()
+                .getLocationBuilder()
+                .setId("set")
+                .setNodeId("periodic");
+        step(transaction -> {
+            for (String id : List.of("replica", "kept", "periodic")) {
+                transaction.put(Kind.NODE, down(id).build());
+            }
+            transaction.put(Kind.VOLUME, replicated.build());
+            transaction.put(Kind.VOLUME, copied.build());
+        });
+        removeAfter(Duration.ofMinutes(10));
+        advance(Duration.ofMinutes(11));
+
+        assertThat(nodes()).contains("replica", "kept", "periodic").doesNotContain("gone");
     }
 
     @Test

@@ -2,17 +2,22 @@ package io.skep.daemon.metrics;
 
 import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.json.JsonEnums;
+import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.verdict.ClusterApp;
 import io.skep.control.data.verdict.Verdicts;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
+import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Writes the apps' verdicts. A stack has no ID, so an app is labelled with the lowest ID of its services. */
+/**
+ * Writes the apps' verdicts. A stack has no ID, so it is labelled with the lowest ID of its services, and a project
+ * with the ID of its recipe's record.
+ */
 final class VerdictMetrics {
     private record App(String name, boolean isStack) {}
 
@@ -43,6 +48,12 @@ final class VerdictMetrics {
     }
 
     private MetricLabels labels(AppVerdict app) {
+        VolumeRecord recipe =
+                app.stack() ? null : ProtectedProjects.recipe(state, app.app()).orElse(null);
+        if (recipe != null) {
+            MetricLabels id = MetricLabels.of("project_id", recipe.getUid()).and("kind", "project");
+            return exposesNames ? id.and("app", recipe.getProject().getName()) : id;
+        }
         MetricLabels id = MetricLabels.of("service_id", serviceIds.getOrDefault(new App(app.app(), app.stack()), ""))
                 .and("kind", app.stack() ? "stack" : "service");
         return exposesNames ? id.and("app", app.app()) : id;

@@ -52,7 +52,7 @@ class LabelReferenceTest {
                 **`io.skep.name`** may be a service label or a container label of the service; the service label wins. `*` and `*.apps` match every name that
                 nothing else has, for a reverse proxy.
 
-                **`io.skep.registry`** is a node label, not an engine label. Without it, a worker may pull only the images of its tasks and those of the
+                **`io.skep.registry`** is a node label, not an engine label. Without it, a worker may pull only from the repositories that its apps use, and from the
                 pull-through cache. Managers need no label. With access control enabled, `push` is also required before other nodes accept a tag that exists only
                 on that worker.
 

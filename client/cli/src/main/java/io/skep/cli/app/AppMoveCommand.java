@@ -83,7 +83,7 @@ final class AppMoveCommand implements Callable<Integer> {
                 }
             }
         }
-        terminal.out().println(printable("All data of " + name + " is on node " + node + "."));
+        terminal.out().println(printable("All pinned data of " + name + " is on node " + node + "."));
         return CommandLine.ExitCode.OK;
     }
 

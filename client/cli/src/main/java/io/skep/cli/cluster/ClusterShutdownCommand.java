@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
         name = "shutdown",
         description = {
             "Stop all apps in order, and power the hosts off.",
-            "Everything that ran returns when you switch the hosts on, in any order."
+            "The apps return when you switch the hosts on, in any order."
         },
         footer = "skep cluster shutdown --yes",
         mixinStandardHelpOptions = true)

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
         name = "deploy",
         description = {
             "Create or update a stack from Compose files, and wait until it runs.",
-            "Validates everything first, updates only the objects that changed, and rolls back an update that fails."
+            "Validates first, updates only the objects that changed, and rolls back a failed update if that is safe."
         },
         footer = {
             "skep stack deploy",

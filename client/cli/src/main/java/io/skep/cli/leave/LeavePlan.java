@@ -110,7 +110,7 @@ final class LeavePlan {
                     .forEach(findings::add);
         } else {
             findings.note(
-                    "it stays a node. Docker Compose uses its engine, and the cluster no longer monitors, moves or backs up these stacks");
+                    "it stays a node. Docker Compose uses its engine, and the cluster treats these stacks as projects");
         }
         return findings;
     }

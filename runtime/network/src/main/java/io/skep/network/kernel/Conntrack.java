@@ -5,10 +5,13 @@ import io.skep.linux.LinuxSockets;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +52,11 @@ public final class Conntrack {
     private static final int SOURCE_NAT = 0x10;
     private static final int DESTINATION_NAT = 0x20;
 
+    private static final Duration REPLY_POLL = Duration.ofMillis(25);
+
+    /** Together longer than a round trip, and shorter than the second after which a client repeats its SYN. */
+    private static final int REPLY_POLLS = 8;
+
     private static final Map<Integer, String> PROTOCOLS = Map.of(6, "tcp", 17, "udp", 132, "sctp");
 
     /**
@@ -87,7 +95,8 @@ public final class Conntrack {
      *
      * @param lookup reads an unreplied entry again; null for others
      */
-    private record Selection(int family, @Nullable NetlinkMessage lookup, NetlinkMessage deletion) {}
+    private record Selection(
+            int family, @Nullable NetlinkMessage lookup, NetlinkMessage deletion, boolean expectsReply) {}
 
     private Conntrack() {}
 
@@ -100,6 +109,17 @@ public final class Conntrack {
 
     /** Deletes the selected entries of an address family, through a netfilter socket. */
     public static void delete(Netlink netlink, int family, Predicate<Flow> selected) throws IOException {
+        delete(netlink, family, selected, _ -> false);
+    }
+
+    /**
+     * Deletes the selected entries, but first gives some of them time for a reply. The kernel cannot delete an entry
+     * only if it is unreplied, and a reply just before the deletion would leave the client with a broken connection.
+     *
+     * @param expectsReply selects those whose reply may be on its way
+     */
+    public static void delete(Netlink netlink, int family, Predicate<Flow> selected, Predicate<Flow> expectsReply)
+            throws IOException {
         // A dump visits every bucket of a table that all namespaces share, however few entries this one has.
         if (isEmpty(netlink)) {
             return;
@@ -115,12 +135,20 @@ public final class Conntrack {
                 selections.add(new Selection(
                         entryFamily,
                         flow.hasReply() ? null : request(GET, entryFamily, attributes),
-                        request(DELETE, entryFamily, attributes)));
+                        request(DELETE, entryFamily, attributes),
+                        expectsReply.test(flow)));
             }
         });
+        selections.sort(Comparator.comparing(Selection::expectsReply));
+        int polls = 0;
         for (Selection selection : selections) {
             try {
-                if (isStillSelected(netlink, selection, selected)) {
+                boolean stale = isStillSelected(netlink, selection, selected);
+                for (; stale && selection.expectsReply() && polls < REPLY_POLLS; polls++) {
+                    LockSupport.parkNanos(REPLY_POLL.toNanos());
+                    stale = isStillSelected(netlink, selection, selected);
+                }
+                if (stale) {
                     netlink.execute(selection.deletion(), "delete a conntrack entry");
                 }
             } catch (LinuxException e) {

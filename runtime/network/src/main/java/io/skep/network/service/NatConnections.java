@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -22,20 +23,29 @@ import org.jspecify.annotations.Nullable;
  * next packet reaches another task.
  */
 final class NatConnections {
+    /** What has happened to a backend. */
+    enum Reason {
+        /** All its connections are deleted. */
+        GONE,
+        /** Those without a reply are deleted. */
+        UNREACHABLE,
+        /** The same, but it still responds, so handshakes that are under way may complete first. */
+        DRAINING
+    }
+
     /**
      * Selects connections that DNAT has sent to a backend.
      *
      * @param destination the original destination; null for any other than the backend
-     * @param unreplied whether to select only connections without a reply
      */
-    record Filter(@Nullable InetAddress destination, InetAddress backend, boolean unreplied) {
+    record Filter(@Nullable InetAddress destination, InetAddress backend, Reason reason) {
         Filter(@Nullable InetAddress destination, InetAddress backend) {
-            this(destination, backend, false);
+            this(destination, backend, Reason.GONE);
         }
 
         boolean matches(Conntrack.Flow flow) {
             return flow.replySource().equals(backend)
-                    && !(unreplied && flow.hasReply())
+                    && (reason == Reason.GONE || !flow.hasReply())
                     && (destination == null
                             ? !flow.destination().equals(backend)
                             : flow.destination().equals(destination));
@@ -87,13 +97,19 @@ final class NatConnections {
             throws IOException {
         if (!filters.isEmpty()) {
             int family = Netlink.family(filters.getFirst().backend().getAddress());
-            Conntrack.delete(socket, family, flow -> {
+            Predicate<Conntrack.Flow> selected = flow -> {
                 boolean matches = filters.stream().anyMatch(filter -> filter.matches(flow));
                 if (matches) {
                     onMatch.accept(flow);
                 }
                 return matches;
-            });
+            };
+            Conntrack.delete(socket, family, selected, flow -> expectsReply(filters, flow));
         }
+    }
+
+    private static boolean expectsReply(List<Filter> filters, Conntrack.Flow flow) {
+        return flow.protocol().equals("tcp")
+                && filters.stream().allMatch(filter -> filter.reason() == Reason.DRAINING || !filter.matches(flow));
     }
 }

@@ -10,6 +10,7 @@ import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.kernel.PortReservations;
 import io.skep.network.kernel.VxlanLinks;
 import io.skep.network.service.NatConnections.Filter;
+import io.skep.network.service.NatConnections.Reason;
 import io.skep.network.service.ServiceNetwork.Ingress;
 import io.skep.network.service.ServiceNetwork.Location;
 import io.skep.network.service.ServiceNetwork.Port;
@@ -757,7 +758,7 @@ final class RoutingMesh {
     private void deleteStaleConnections(Set<InetAddress> reached, Set<InetAddress> drained) throws IOException {
         List<Filter> stale = new ArrayList<>();
         without(targets, reached).forEach(target -> stale.add(new Filter(null, target)));
-        drained.forEach(target -> stale.add(new Filter(null, target, true)));
+        drained.forEach(target -> stale.add(new Filter(null, target, Reason.DRAINING)));
         targets = reached;
         NatConnections.reset(host, stale);
     }
@@ -766,8 +767,8 @@ final class RoutingMesh {
     void deleteUnreplied(Set<InetAddress> tasks) {
         List<Filter> filters = new ArrayList<>();
         for (InetAddress task : tasks) {
-            filters.add(new Filter(null, meshAddress(task), true));
-            filters.add(new Filter(null, IngressGateway.meshAddress(task), true));
+            filters.add(new Filter(null, meshAddress(task), Reason.UNREACHABLE));
+            filters.add(new Filter(null, IngressGateway.meshAddress(task), Reason.UNREACHABLE));
         }
         try {
             NatConnections.delete(host, filters);

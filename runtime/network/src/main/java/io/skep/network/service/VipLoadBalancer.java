@@ -7,6 +7,7 @@ import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NftablesComparison;
 import io.skep.network.service.NatConnections.Filter;
+import io.skep.network.service.NatConnections.Reason;
 import io.skep.network.service.ServiceNetwork.Attachment;
 import io.skep.network.service.ServiceNetwork.Backend;
 import io.skep.network.service.ServiceNetwork.Port;
@@ -147,8 +148,8 @@ final class VipLoadBalancer {
                     if (service.network().equals(network)) {
                         backends.stream()
                                 .filter(backend -> tasks.contains(backend.address()))
-                                .forEach(
-                                        backend -> filters.add(new Filter(service.address(), backend.address(), true)));
+                                .forEach(backend -> filters.add(
+                                        new Filter(service.address(), backend.address(), Reason.UNREACHABLE)));
                     }
                 });
                 try {
@@ -271,7 +272,7 @@ final class VipLoadBalancer {
                     // A task that never got a SYN does not wait for its retransmission, which would be refused.
                     enabled(before).stream()
                             .filter(task -> !enabled.contains(task))
-                            .forEach(task -> gone.add(new Filter(service.address(), task, true)));
+                            .forEach(task -> gone.add(new Filter(service.address(), task, Reason.DRAINING)));
                 } else {
                     // Flows that began without a rule, or while the table was replaced, would stay untranslated.
                     gone.add(new Filter(service.address(), service.address()));

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests, against the real kernel, traffic that changes an entry between its selection and its deletion. */
 @Timeout(60)
@@ -77,6 +80,34 @@ final class ConntrackTest {
             });
 
             assertThat(backends()).containsExactly(OLD_TASK);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anExpectedReplyMayArriveRightAfterTheEntryWasReadAgain(boolean arrives) throws IOException {
+        try (DatagramSocket server = host.run(() -> new DatagramSocket(80, OLD_TASK));
+                DatagramSocket client = host.run(() -> new DatagramSocket(CLIENT));
+                Netlink netlink = host.run(Netlink::openForNetfilter)) {
+            client.send(new DatagramPacket(new byte[1], 1, PUBLISHED));
+            DatagramPacket request = new DatagramPacket(new byte[1], 1);
+            server.receive(request);
+            AtomicInteger reads = new AtomicInteger();
+            Predicate<Conntrack.Flow> unreplied = flow -> {
+                if (reads.incrementAndGet() == 2 && arrives) {
+                    try {
+                        server.send(request);
+                        client.receive(new DatagramPacket(new byte[1], 1));
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+                return !flow.hasReply();
+            };
+
+            Conntrack.delete(netlink, Conntrack.ANY_FAMILY, unreplied, _ -> true);
+
+            assertThat(backends()).isEqualTo(arrives ? List.of(OLD_TASK) : List.of());
         }
     }
 

@@ -49,7 +49,7 @@ public final class HttpLoad implements AutoCloseable {
                         get(socket, host, "/name");
                         answered.incrementAndGet();
                     } catch (IOException e) {
-                        failures.add(begun + " to " + host.name() + ": " + e);
+                        failures.add(begun + " to " + host.name() + ", until " + Instant.now() + ": " + e);
                     }
                     LockSupport.parkNanos(PAUSE_NANOS);
                 }

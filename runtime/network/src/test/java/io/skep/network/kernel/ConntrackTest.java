@@ -13,7 +13,6 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
@@ -87,25 +86,17 @@ final class ConntrackTest {
     @ValueSource(booleans = {true, false})
     void anExpectedReplyMayArriveRightAfterTheEntryWasReadAgain(boolean arrives) throws IOException {
         try (DatagramSocket server = host.run(() -> new DatagramSocket(80, OLD_TASK));
-                DatagramSocket client = host.run(() -> new DatagramSocket(CLIENT));
-                Netlink netlink = host.run(Netlink::openForNetfilter)) {
+                DatagramSocket client = host.run(() -> new DatagramSocket(CLIENT))) {
             client.send(new DatagramPacket(new byte[1], 1, PUBLISHED));
             DatagramPacket request = new DatagramPacket(new byte[1], 1);
             server.receive(request);
-            AtomicInteger reads = new AtomicInteger();
-            Predicate<Conntrack.Flow> unreplied = flow -> {
-                if (reads.incrementAndGet() == 2 && arrives) {
-                    try {
-                        server.send(request);
-                        client.receive(new DatagramPacket(new byte[1], 1));
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                }
-                return !flow.hasReply();
-            };
 
-            Conntrack.delete(netlink, Conntrack.ANY_FAMILY, unreplied, _ -> true);
+            deleteDuring(2, flow -> !flow.hasReply(), _ -> true, () -> {
+                if (arrives) {
+                    server.send(request);
+                    client.receive(new DatagramPacket(new byte[1], 1));
+                }
+            });
 
             assertThat(backends()).isEqualTo(arrives ? List.of(OLD_TASK) : List.of());
         }
@@ -129,10 +120,20 @@ final class ConntrackTest {
 
     /** Deletes the selected entries, and sends the traffic as soon as the first one is selected. */
     private void deleteDuring(Predicate<Conntrack.Flow> selected, NetworkDiff.Step traffic) throws IOException {
-        AtomicBoolean sent = new AtomicBoolean();
-        Conntrack.delete(host, flow -> {
+        deleteDuring(1, selected, _ -> false, traffic);
+    }
+
+    /** Sends the traffic at the given selection: 1 is in the dump, and 2 when the entry is read again. */
+    private void deleteDuring(
+            int selection,
+            Predicate<Conntrack.Flow> selected,
+            Predicate<Conntrack.Flow> expectsReply,
+            NetworkDiff.Step traffic)
+            throws IOException {
+        AtomicInteger selections = new AtomicInteger();
+        Predicate<Conntrack.Flow> sending = flow -> {
             boolean matches = selected.test(flow);
-            if (matches && !sent.getAndSet(true)) {
+            if (matches && selections.incrementAndGet() == selection) {
                 try {
                     traffic.run();
                 } catch (IOException e) {
@@ -140,8 +141,11 @@ final class ConntrackTest {
                 }
             }
             return matches;
-        });
-        assertThat(sent).isTrue();
+        };
+        try (Netlink netlink = host.run(Netlink::openForNetfilter)) {
+            Conntrack.delete(netlink, Conntrack.ANY_FAMILY, sending, expectsReply);
+        }
+        assertThat(selections).hasValueGreaterThanOrEqualTo(selection);
     }
 
     private List<InetAddress> backends() throws IOException {

@@ -29,6 +29,9 @@ public final class TakeoverRoutes {
     public static final ApiRoute<None, StateSharing.Request, None> SHARE =
             ApiRoute.of("PUT", "/skep/shared-state").takes(StateSharing.Request.class);
 
+    /** Returns when each ready worker that keeps a copy has the current state. */
+    public static final ApiRoute<None, None, None> SYNC = ApiRoute.of("POST", "/skep/shared-state/sync");
+
     /** Makes all workers delete their copies. One that is down does so when it returns. */
     public static final ApiRoute<None, None, None> STOP_SHARING = ApiRoute.of("DELETE", "/skep/shared-state");
 

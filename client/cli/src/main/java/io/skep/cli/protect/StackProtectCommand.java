@@ -2,6 +2,7 @@ package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.apitypes.backup.TakeoverRoutes;
 import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.balance.BalanceRoutes;
 import io.skep.apitypes.json.JsonEncoder;
@@ -27,6 +28,7 @@ import io.skep.dashboard.report.CommandPlan;
 import io.skep.dashboard.report.DataLoss;
 import io.skep.dashboard.report.MayLoseData;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -297,6 +299,7 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
                                         && each.app().equals(state.stack()))
                                 .toList())
                         .filter(own -> own.stream().allMatch(verdict -> isFinal(verdict, state, lines))));
+        syncSharedState(state);
         text.out().println("The protection of " + StackLabels.title(state.stack()) + " is on.");
         for (AppVerdict verdict : verdicts) {
             text.report(new CommandEvent.Verdict(verdict));
@@ -310,12 +313,23 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
         }
     }
 
+    /** A worker takes over with its copy of the cluster state, so the verdict holds only once that knows the copies. */
+    private void syncSharedState(ProtectionDetails state) throws IOException {
+        try {
+            if (state.needsQuorumNode()) {
+                var _ = api().find(TakeoverRoutes.SYNC.at());
+            }
+        } catch (ApiStatusException e) {
+            throw new IOException(
+                    "the protection of " + StackLabels.title(state.stack()) + " is on, but " + e.getMessage(), e);
+        }
+    }
+
     private static boolean survives(AppVerdict verdict) {
         return verdict.verdict() == AppVerdict.Kind.SURVIVES || verdict.verdict() == AppVerdict.Kind.SURVIVES_WITH_LOSS;
     }
 
     private static boolean isFinal(AppVerdict verdict, ProtectionDetails state, StatusLines lines) {
-
         return survives(verdict)
                 || !state.obstacles().isEmpty()
                 || (state.needsQuorumNode() && verdict.verdict() == AppVerdict.Kind.WAITS)

@@ -229,6 +229,7 @@ public final class RoutePermissions {
                 "GET /skep/takeover/state",
                 "GET /skep/shared-state",
                 "PUT /skep/shared-state",
+                "POST /skep/shared-state/sync",
                 "DELETE /skep/shared-state",
                 "GET /skep/backup",
                 "POST /skep/backup",

@@ -49,6 +49,7 @@ public final class TakeoverEndpoints {
                 TakeoverRoutes.SHARING,
                 _ -> new StateSharing(keepers().stream().map(Node::getId).toList()));
         router.add(TakeoverRoutes.SHARE, call -> share(call.body()));
+        router.add(TakeoverRoutes.SYNC, _ -> sync());
         router.add(TakeoverRoutes.STOP_SHARING, _ -> stopSharing());
     }
 
@@ -111,6 +112,11 @@ public final class TakeoverEndpoints {
                 .setRecipient(request.recipient())
                 .setLockedIdentity(request.lockedIdentity())
                 .build();
+    }
+
+    private None sync() throws InterruptedException {
+        refresh(keepers().stream().filter(Nodes::isReady).toList(), "store");
+        return None.NONE;
     }
 
     private None stopSharing() throws InterruptedException {

@@ -68,6 +68,7 @@ final class TakeoverTest {
         assertThat(sharedState(standby)).isEqualTo("404");
         sh(home, "skep app protect album -y --share-state --password-file password")
                 .expect();
+        assertProtectWaitsForTheSharedState();
         assertThat(sh(standby, RECOVER).expectFailure()).contains("a manager responds at " + home.address());
         write(home, "album", "late");
 
@@ -168,6 +169,20 @@ final class TakeoverTest {
         assertThat(home.docker("run", "--rm", "--volume=single_data:/data", "localhost/bb:1", "ls", "/data")
                         .expect())
                 .isEqualTo("first\nsecond");
+    }
+
+    /** A state from before the first copy would leave the app down after a takeover. */
+    private void assertProtectWaitsForTheSharedState() {
+        String file = "$(docker info --format '{{.DockerRootDir}}')/swarm/shared-state";
+        // The node may write the file again before the directory takes its place.
+        sh(standby, "until rm " + file + " && mkdir " + file + "; do test -f " + file + "; done")
+                .expect();
+        assertThat(sh(home, "skep app protect album -y --every 1h").expectFailure())
+                .contains("is on, but node " + standby.name() + " has yet to store its copy of the cluster state")
+                .doesNotContain("survives");
+        sh(standby, "rmdir " + file).expect();
+        assertThat(sh(home, "skep app protect album -y").expect()).contains("survives after a command");
+        assertThat(sharedState(standby)).isEqualTo("200");
     }
 
     private void assertYields(String newerFile) {

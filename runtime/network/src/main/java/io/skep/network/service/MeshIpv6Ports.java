@@ -137,6 +137,6 @@ final class MeshIpv6Ports {
     }
 
     void remove() throws IOException {
-        write("");
+        apply(List.of(), _ -> false);
     }
 }

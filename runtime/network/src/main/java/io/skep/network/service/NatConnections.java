@@ -1,6 +1,7 @@
 package io.skep.network.service;
 
 import io.skep.common.network.Subnet;
+import io.skep.linux.LinuxSockets;
 import io.skep.network.kernel.Conntrack;
 import io.skep.network.kernel.HalfOpenConnections;
 import io.skep.network.kernel.Netlink;
@@ -60,6 +61,17 @@ final class NatConnections {
             try (Netlink socket = namespace.run(Netlink::openForNetfilter)) {
                 delete(socket, filters);
             }
+        }
+    }
+
+    /** Deletes the unreplied IPv4 connections that DNAT has sent to some backends, which may still respond. */
+    static void deleteUnreplied(NetworkNamespace namespace, Predicate<InetAddress> backends) throws IOException {
+        try (Netlink socket = namespace.run(Netlink::openForNetfilter)) {
+            Conntrack.delete(
+                    socket,
+                    LinuxSockets.AF_INET,
+                    flow -> flow.hasDestinationNat() && !flow.hasReply() && backends.test(flow.replySource()),
+                    flow -> flow.protocol().equals("tcp"));
         }
     }
 

@@ -107,6 +107,7 @@ final class RoutingMesh {
     /** The state of the mesh while this node is on the ingress network. */
     private static final class IngressState {
         final Ingress ingress;
+        final Subnet gatewaySubnet;
         final NftablesTable rules;
         final @Nullable IngressGateway stock;
 
@@ -118,8 +119,14 @@ final class RoutingMesh {
         /** Whether the kernel may lack anything, as after a start or a repair. */
         boolean unknown = true;
 
-        IngressState(Ingress ingress, HostVxlanLink tunnel, NftablesTable rules, @Nullable IngressGateway stock) {
+        IngressState(
+                Ingress ingress,
+                Subnet gatewaySubnet,
+                HostVxlanLink tunnel,
+                NftablesTable rules,
+                @Nullable IngressGateway stock) {
             this.ingress = ingress;
+            this.gatewaySubnet = gatewaySubnet;
             this.tunnel = tunnel;
             this.rules = rules;
             this.stock = stock;
@@ -241,7 +248,7 @@ final class RoutingMesh {
                 stock.connect();
             }
             NftablesTable rules = new NftablesTable(host, "ip " + TABLE, MeshRules.text(ingress, subnet));
-            joined = new IngressState(ingress, openTunnel(ingress), rules, stock);
+            joined = new IngressState(ingress, subnet, openTunnel(ingress), rules, stock);
             if (before != null) {
                 before.tunnel.close();
             }
@@ -292,6 +299,7 @@ final class RoutingMesh {
                 if (state.stock != null) {
                     state.stock.disconnect();
                 }
+                tryToDelete("the cluster's tasks", () -> deleteStaleConnections(Set.of(), Set.of()));
             }
             close();
         } finally {
@@ -353,7 +361,8 @@ final class RoutingMesh {
             // First, because the relay reaches a task as soon as the other rules do.
             ipv6Ports.apply(all.tasks(), ports::hasIpv6);
             state.rules.apply(all.rules());
-            DesiredState before = state.unknown ? new DesiredState() : state.applied;
+            boolean wasUnknown = state.unknown;
+            DesiredState before = wasUnknown ? new DesiredState() : state.applied;
             Set<InetAddress> drained = without(state.applied.enabled(), all.enabled());
             state.applied = all;
             state.unknown = false;
@@ -377,6 +386,9 @@ final class RoutingMesh {
                 }
             }
             deleteStaleConnections(all.reached(), drained);
+            if (wasUnknown) {
+                tryToDelete("earlier tasks", () -> deleteInheritedConnections(state.gatewaySubnet));
+            }
             UdpFlows.deleteUntranslated(
                     host,
                     without(all.udpPorts(), before.udpPorts()).stream()
@@ -763,6 +775,19 @@ final class RoutingMesh {
         NatConnections.reset(host, stale);
     }
 
+    /**
+     * Deletes the unreplied conntrack entries of tasks that ended while no daemon ran. A client that reuses such an
+     * entry's port would be sent to that task. Other entries stay, because gossip may yet report their task.
+     */
+    private void deleteInheritedConnections(Subnet gatewaySubnet) throws IOException {
+        NatConnections.deleteUnreplied(
+                host,
+                target -> !targets.contains(target)
+                        && (gatewaySubnet.contains(target)
+                                || target.equals(meshAddress(target))
+                                || target.equals(IngressGateway.meshAddress(target))));
+    }
+
     /** Deletes unreplied conntrack entries for these tasks, so that retransmissions reach another task. */
     void deleteUnreplied(Set<InetAddress> tasks) {
         List<Filter> filters = new ArrayList<>();
@@ -770,10 +795,14 @@ final class RoutingMesh {
             filters.add(new Filter(null, meshAddress(task), Reason.UNREACHABLE));
             filters.add(new Filter(null, IngressGateway.meshAddress(task), Reason.UNREACHABLE));
         }
+        tryToDelete("unreachable tasks", () -> NatConnections.delete(host, filters));
+    }
+
+    private static void tryToDelete(String tasks, NetworkDiff.Step deletion) {
         try {
-            NatConnections.delete(host, filters);
+            deletion.run();
         } catch (IOException e) {
-            LOG.warn("routing mesh: failed to delete conntrack entries for unreachable tasks: {}", e.getMessage());
+            LOG.warn("routing mesh: failed to delete conntrack entries for {}: {}", tasks, e.getMessage());
         }
     }
 

@@ -23,6 +23,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -577,6 +578,65 @@ final class RoutingMeshTest {
                 restartA(here(1, true), at(2, true));
             }
             probe.assertAllTranslated();
+        }
+    }
+
+    /** Leaves an unreplied conntrack entry on host a for the client's fixed port. */
+    private void abandonConnectionTo(Task silent) throws IOException {
+        a.publish("s1", "web", Map.of(PORTS, List.of(silent)));
+        try (Socket socket = clientAtOnePort()) {
+            assertThatThrownBy(() -> socket.connect(new InetSocketAddress("10.0.0.1", 8080), 100))
+                    .isInstanceOf(SocketTimeoutException.class);
+        }
+    }
+
+    private String requestFromOnePort() throws IOException {
+        try (Socket socket = clientAtOnePort()) {
+            socket.connect(new InetSocketAddress("10.0.0.1", 8080), 5_000);
+            return new String(socket.getInputStream().readNBytes(17), StandardCharsets.UTF_8);
+        }
+    }
+
+    @Test
+    void aReusedClientPortDoesNotLeadToATaskOfAnEarlierCluster() throws IOException {
+        abandonConnectionTo(at(2, true));
+        a.leave();
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
+        join(a, 1);
+        assertThat(requestFromOnePort()).isEqualTo("task-a 10.0.0.100");
+    }
+
+    @Test
+    void aReusedClientPortDoesNotLeadToARemoteTaskThatEndedDuringARestart() throws IOException {
+        abandonConnectionTo(at(2, true));
+        restartA(here(1, true));
+        assertThat(requestFromOnePort()).isEqualTo("task-a 10.0.0.100");
+    }
+
+    @Test
+    void aReusedClientPortDoesNotLeadToALocalTaskThatEndedDuringARestart() throws IOException {
+        abandonConnectionTo(new Task(
+                InetAddress.ofLiteral("10.0.0.104"), true, new Location.Local(InetAddress.ofLiteral("172.18.0.4"))));
+        restartA(here(1, true));
+        assertThat(requestFromOnePort()).isEqualTo("task-a 10.0.0.100");
+    }
+
+    @Test
+    void aConnectionSurvivesARestartThatLearnsOfItsTaskLate() throws IOException {
+        publishFromB(new Port("tcp", 8080, 80));
+        try (Connection connection = machines.connect("client", "10.0.0.1", 8080)) {
+            restartA(here(1, true));
+            publishFromB(new Port("tcp", 8080, 80));
+            assertThat(connection.exchange("again")).isEqualTo("again");
+        }
+    }
+
+    @Test
+    void leavingResetsTheClientsOfRemoteTasks() throws IOException {
+        publishFromB(new Port("tcp", 8080, 80));
+        try (Connection connection = machines.connect("client", "10.0.0.1", 8080)) {
+            a.leave();
+            assertThatThrownBy(connection::read).hasMessage("Connection reset");
         }
     }
 

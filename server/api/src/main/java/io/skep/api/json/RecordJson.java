@@ -59,38 +59,29 @@ public final class RecordJson {
     /** Returns the fields of a record in the order of its descriptor. */
     public static Map<String, @Nullable Object> fields(Message message) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+        for (RecordField field : RecordField.of(message.getDescriptorForType())) {
             write(fields, message, field);
         }
         return fields;
     }
 
-    private static void write(Map<String, @Nullable Object> fields, Message message, FieldDescriptor field) {
-        if (option(field, Json.internal)) {
-            return;
-        }
-        if (option(field, Json.inlined)) {
+    private static void write(Map<String, @Nullable Object> fields, Message message, RecordField shown) {
+        FieldDescriptor field = shown.descriptor();
+        if (shown.inlined()) {
             fields.putAll(fields((Message) message.getField(field)));
-            return;
+        } else if (shown.empty() == Empty.EMPTY_SHOWN) {
+            fields.put(field.getJsonName(), isAbsent(message, field) ? null : value(message, field));
+        } else if (!isEmpty(message, field)) {
+            fields.put(field.getJsonName(), value(message, field));
+        } else if (shown.empty() == Empty.EMPTY_NULL) {
+            fields.put(field.getJsonName(), isExplicitlyEmpty(message, shown) ? List.of() : null);
         }
-        Empty empty = field.getOptions().getExtension(Json.empty);
-        if (isEmpty(message, field)) {
-            switch (empty) {
-                case EMPTY_OMITTED -> {}
-                case EMPTY_NULL ->
-                    fields.put(field.getJsonName(), isExplicitlyEmpty(message, field) ? List.of() : null);
-                default -> fields.put(field.getJsonName(), isAbsent(message, field) ? null : value(message, field));
-            }
-            return;
-        }
-        fields.put(field.getJsonName(), value(message, field));
     }
 
     /** Returns whether the client explicitly sent an empty list. */
-    private static boolean isExplicitlyEmpty(Message message, FieldDescriptor field) {
-        String flag = field.getOptions().getExtension(Json.givenIn);
-        return !flag.isEmpty()
-                && (Boolean) message.getField(message.getDescriptorForType().findFieldByName(flag));
+    private static boolean isExplicitlyEmpty(Message message, RecordField field) {
+        FieldDescriptor flag = field.givenIn();
+        return flag != null && (Boolean) message.getField(flag);
     }
 
     private static boolean option(
@@ -208,20 +199,18 @@ public final class RecordJson {
     /** Sets the fields that the record has. */
     private static void readFields(
             Message.Builder builder, Map<String, @Nullable Object> object, String path, ApiVersion version) {
-        for (FieldDescriptor field : builder.getDescriptorForType().getFields()) {
-            if (option(field, Json.internal)) {
-                continue;
-            }
-            if (option(field, Json.inlined)) {
+        for (RecordField shown : RecordField.of(builder.getDescriptorForType())) {
+            FieldDescriptor field = shown.descriptor();
+            if (shown.inlined()) {
                 readFields(builder.getFieldBuilder(field), object, path, version);
                 continue;
             }
             Object value = object.get(field.getJsonName());
-            if (value != null && !version.before(1, field.getOptions().getExtension(Json.sinceMinor))) {
+            if (value != null && !version.before(1, shown.sinceMinor())) {
                 set(builder, field, value, path(path, field.getJsonName()), version);
-                String flag = field.getOptions().getExtension(Json.givenIn);
-                if (!flag.isEmpty() && builder.getRepeatedFieldCount(field) == 0) {
-                    builder.setField(builder.getDescriptorForType().findFieldByName(flag), true);
+                FieldDescriptor flag = shown.givenIn();
+                if (flag != null && builder.getRepeatedFieldCount(field) == 0) {
+                    builder.setField(flag, true);
                 }
             }
         }

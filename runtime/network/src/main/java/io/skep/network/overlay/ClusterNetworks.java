@@ -206,14 +206,19 @@ public final class ClusterNetworks implements AutoCloseable {
         adopt(network, endpoint, existing.get());
         // The previous process's mesh keeps working until gossip has converged.
         if (ingress.deferMesh()) {
+            announcer.onMeshDeferred();
             timer.whenSettled("start the routing mesh", this::startDeferredMesh);
         }
     }
 
     private synchronized void startDeferredMesh() throws IOException {
         ingress.resumeMesh();
-        if (config != null) {
-            ingress.syncMesh(config, networks.values());
+        try {
+            if (config != null) {
+                ingress.syncMesh(config, networks.values());
+            }
+        } finally {
+            announcer.onMeshStarted();
         }
     }
 
@@ -630,7 +635,7 @@ public final class ClusterNetworks implements AutoCloseable {
                         case Gossip.ENDPOINTS -> {
                             EndpointRecord record = EndpointRecord.parseFrom(entry.value());
                             remote.putRecord(joined, entry, record);
-                            announcer.acknowledge(entry, record);
+                            announcer.acknowledge(joined, entry, record);
                         }
                         default -> LOG.debug("overlay: ignoring unknown gossip table {}", entry.table());
                     }

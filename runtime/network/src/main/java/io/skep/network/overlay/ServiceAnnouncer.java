@@ -44,6 +44,9 @@ final class ServiceAnnouncer {
 
     private @Nullable Gossip gossip;
 
+    /** Completes once this process controls the routing mesh. */
+    private CompletableFuture<Void> meshStarted = CompletableFuture.completedFuture(null);
+
     /**
      * @param networks a read-only view of the joined networks, by id
      * @param config called only while there is a gossip instance
@@ -64,6 +67,25 @@ final class ServiceAnnouncer {
     /** Sets the gossip instance. Without one, announcements are only recorded, for the next {@link #joinNetwork}. */
     void setGossip(@Nullable Gossip next) {
         gossip = next;
+    }
+
+    /** Delays the acknowledgments of ingress withdrawals, because a previous process's mesh does not follow them. */
+    void onMeshDeferred() {
+        if (meshStarted.isDone()) {
+            meshStarted = new CompletableFuture<>();
+        }
+    }
+
+    void onMeshStarted() {
+        meshStarted.complete(null);
+    }
+
+    private void whenWithdrawn(JoinedNetwork joined, Runnable work) {
+        if (joined.network.ingress() && !meshStarted.isDone()) {
+            var _ = meshStarted.thenRun(() -> services.whenApplied(work));
+        } else {
+            services.whenApplied(work);
+        }
     }
 
     /** Joins a network in gossip, and announces all its local endpoints. */
@@ -226,7 +248,7 @@ final class ServiceAnnouncer {
         joined.serving.remove(endpointId);
         gossipEndpoint(joined, endpointId, disabled);
         syncAliases(joined, endpointId);
-        services.whenApplied(timer.locked(() -> withdrawals.acknowledge(endpointId, THIS_NODE)));
+        whenWithdrawn(joined, timer.locked(() -> withdrawals.acknowledge(endpointId, THIS_NODE)));
         List<String> dockerNodes =
                 nodes.stream().filter(each -> !bindings.runsSkep(each)).toList();
         if (!dockerNodes.isEmpty()) {
@@ -250,14 +272,14 @@ final class ServiceAnnouncer {
      * Acknowledges another node's record. A withdrawal must have reached this node's kernel first. An announcement need
      * not, because the kernel gets it no later than any withdrawal that follows.
      */
-    void acknowledge(Gossip.Entry entry, EndpointRecord record) {
+    void acknowledge(JoinedNetwork joined, Gossip.Entry entry, EndpointRecord record) {
         Gossip current = gossip;
         if (current == null) {
             return;
         }
         if (record.getServiceDisabled()) {
             Runnable send = () -> current.acknowledge(entry, Change.WITHDRAWN);
-            services.whenApplied(() -> {
+            whenWithdrawn(joined, () -> {
                 send.run();
                 ACK_RETRY_MILLIS.forEach(each -> timer.after(each, send));
             });

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -281,6 +282,22 @@ final class ClusterNetworksTest {
         assertThat(nothingNewComes).isNotDone();
         servicesOfOne.finish();
         assertThat(nothingNewComes).isDone();
+    }
+
+    @Test
+    void aTaskDoesNotStopWhileTheMeshOfAnEarlierDaemonLeadsToIt() throws IOException {
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));
+        other.join(INGRESS, endpoint("p", "10.0.0.4/24"), container("p"));
+        other.announce(INGRESS.id(), "p", task("p", Subnet.address("172.18.0.2"), new Port("tcp", 8080, 80)));
+        run(hostOne, "nft", "add", "table", "ip", "skep_mesh");
+        one.close();
+        one = node(hostOne, "a", servicesOfOne);
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+
+        var nothingNewComes = other.withdraw(INGRESS.id(), "p").orElseThrow();
+        assertThat(nothingNewComes).isNotDone();
+        assertThat(nothingNewComes).succeedsWithin(10, TimeUnit.SECONDS);
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.skep.wire.VolumeRecord;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,8 +85,13 @@ public final class Activities {
 
     /** Returns what keeps an operation from beginning, or null. A refusal takes precedence. */
     public @Nullable ActivityConflict conflict(Activity newcomer) {
+        return conflict(newcomer, Set.of());
+    }
+
+    /** Like {@link #conflict(Activity)}, as if no operation of the ignored kinds were running. */
+    public @Nullable ActivityConflict conflict(Activity newcomer, Set<ActivityKind> ignored) {
         return all.stream()
-                .filter(other -> !other.id().equals(newcomer.id()))
+                .filter(other -> !other.id().equals(newcomer.id()) && !ignored.contains(other.kind()))
                 .map(other -> new ActivityConflict(decide(newcomer, other), other))
                 .filter(conflict -> conflict.decision() != Decision.PROCEEDS)
                 .max(Comparator.comparing(ActivityConflict::decision)

@@ -32,6 +32,7 @@ import java.time.Instant;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,15 +67,11 @@ final class ReplicaConversion {
 
     /** Returns the activity that a conversion waits for, or null. */
     static @Nullable Activity blocker(ClusterState state, VolumeRecord volume) {
-        ActivityConflict conflict = new Activities(state).conflict(RecordedActivities.conversion(volume));
-        if (conflict == null) {
-            return null;
-        }
         // The first task of a new volume waits for its replica, and these two wait for that task.
-        ActivityKind kind = conflict.blocker().kind();
-        return volume.getNodeId().isEmpty() && (kind == ActivityKind.SAFE_UPDATE || kind == ActivityKind.RUN)
-                ? null
-                : conflict.blocker();
+        Set<ActivityKind> ignored =
+                volume.getNodeId().isEmpty() ? Set.of(ActivityKind.SAFE_UPDATE, ActivityKind.RUN) : Set.of();
+        ActivityConflict conflict = new Activities(state).conflict(RecordedActivities.conversion(volume), ignored);
+        return conflict == null ? null : conflict.blocker();
     }
 
     static VolumeRecord begin(ClusterState state, VolumeRecord volume, IdSource ids, Instant now) {
@@ -136,7 +133,8 @@ final class ReplicaConversion {
         if (volume.getReplication().getWanted() != (pair.getState() == State.CONVERTING)) {
             return cancelled(state, volume, now);
         } else if (volume.getNodeId().isEmpty()) {
-            return volume;
+            // It locks nothing yet, so it waits again for what has begun since, or the first task would set it off.
+            return blocker(state, volume) == null ? volume : cancelled(state, volume, now);
         } else if (unsupported != null) {
             // That node knows no replicas: it has created none, and its tasks wait for none.
             VolumeRecord.Builder next = volume.toBuilder();

@@ -19,6 +19,7 @@ import io.skep.store.Event;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.ActivityLease;
 import io.skep.wire.Node;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.Task;
@@ -90,6 +91,12 @@ public final class ReplicaSupervisor implements Loop {
         }
         Event<Node> node = event.as(Kind.NODE);
         urgent |= node != null && Nodes.affectsPlacement(node);
+        // A conversion that has no node yet must give way before the scheduler finds one.
+        urgent |= event.after() instanceof ActivityLease lease
+                && lease.getDataList().stream()
+                        .map(state.volumes()::get)
+                        .anyMatch(volume ->
+                                volume != null && volume.getNodeId().isEmpty() && Replicas.isConverting(volume));
         stale |= event.before() instanceof Node before
                 && event.after() instanceof Node after
                 && !before.getDescription()

@@ -40,6 +40,7 @@ import io.skep.wire.ReplicaReport.Event;
 import io.skep.wire.RetiredReplica;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeBackup;
@@ -55,6 +56,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The service db starts on node a. Of two equal nodes, b becomes its standby. */
@@ -472,10 +474,54 @@ final class ReplicatedVolumesTest {
         assertThat(cluster().tasks(Task::hasOneOff)).noneMatch(TaskStates::isDesired);
     }
 
-    private String beginImport() {
+    @ParameterizedTest
+    @EnumSource(names = {"IMPORT", "EXPORT", "FILE_RESTORE"})
+    void aNewVolumeIsConvertedAfterAnOperationThatBeganBeforeItHadANode(ActivityKind kind) {
+        deployWithoutNode();
+        cluster().invariant = state -> assertThat(
+                        state.activityLeases().size() > 0 && Replicas.isConverting(nodes.volume("data")))
+                .isFalse();
+        String id = begin(kind);
+        List.of("a", "b").forEach(node -> cluster().setAvailability(node, Availability.ACTIVE));
+        nodes.idle();
+        assertThat(nodes.roles("data")).isEqualTo("a");
+
         nodes.run(Command.newBuilder()
-                .setChangeActivity(ChangeActivity.newBuilder()
-                        .setBegin(ActivityLeases.request(Activity.of(ActivityKind.IMPORT, "data")))));
+                .setChangeActivity(ChangeActivity.newBuilder().setEnd(id)));
+        nodes.settle();
+        assertThat(nodes.roles("data")).isEqualTo("a IN_SYNC b");
+        assertThat(nodes.nodesOf("db")).containsExactly("a");
+    }
+
+    @Test
+    void aCommandDoesNotLetANewVolumeBeConvertedDuringAFileRestore() {
+        deployWithoutNode();
+        var _ = begin(ActivityKind.FILE_RESTORE);
+        // Of two running activities, a conflict names the one with the lower ID.
+        Task.Builder command = Task.newBuilder().setId("0").setDesiredState(TaskState.READY);
+        command.getOneOffBuilder().addData("data");
+        Transaction transaction = cluster().world.begin();
+        transaction.put(Kind.TASK, command.build());
+
+        assertThat(ReplicaConversion.blocker(transaction.state(), nodes.volume("data")))
+                .extracting(Activity::kind)
+                .isEqualTo(ActivityKind.FILE_RESTORE);
+    }
+
+    private void deployWithoutNode() {
+        List.of("a", "b", "c").forEach(node -> cluster().setAvailability(node, Availability.PAUSE));
+        nodes.deploy("db", "replicated", "data");
+        assertThat(nodes.roles("data")).isEqualTo("CONVERTING");
+    }
+
+    private String beginImport() {
+        return begin(ActivityKind.IMPORT);
+    }
+
+    private String begin(ActivityKind kind) {
+        nodes.run(Command.newBuilder()
+                .setChangeActivity(
+                        ChangeActivity.newBuilder().setBegin(ActivityLeases.request(Activity.of(kind, "data")))));
         return cluster().state().activityLeases().values().iterator().next().getId();
     }
 

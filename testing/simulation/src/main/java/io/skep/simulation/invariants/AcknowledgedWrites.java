@@ -29,7 +29,9 @@ public final class AcknowledgedWrites implements VolumeObserver {
     public static final char RENAMED = '-';
 
     private static final class Writer {
-        final Task task;
+        /** Has the leader's latest claims, because a host path is claimed only once a task has started with it. */
+        Task task;
+
         final Map<String, SimulatedVolumes.Copy> mounts = new TreeMap<>();
         boolean isolated;
 
@@ -79,6 +81,7 @@ public final class AcknowledgedWrites implements VolumeObserver {
 
     public void committed(Commit commit) {
         latest = commit.after();
+        writers.values().forEach(writer -> writer.task = latest(writer.task));
         for (Event<?> event : commit.events()) {
             if (event.before() instanceof VolumeRecord before
                     && event.after() instanceof VolumeRecord after
@@ -94,6 +97,10 @@ public final class AcknowledgedWrites implements VolumeObserver {
         }
     }
 
+    private Task latest(Task task) {
+        return Objects.requireNonNullElse(latest.tasks().get(task.getId()), task);
+    }
+
     /** Says whether the tasks that a node starts now take no requests. Its isolated ones take them once that ends. */
     public void setIsolating(String nodeId, boolean isolating) {
         if (isolating) {
@@ -107,7 +114,7 @@ public final class AcknowledgedWrites implements VolumeObserver {
 
     @Override
     public void onContainerStart(Task task) {
-        Writer writer = new Writer(task);
+        Writer writer = new Writer(latest(task));
         writer.isolated = isolatingNodes.contains(task.getNodeId()) && !task.hasOneOff();
         VolumePredicates.mounted(task).forEach(name -> writer.mounts.put(name, volumes.open(task.getNodeId(), name)));
         writers.put(task.getId(), writer);

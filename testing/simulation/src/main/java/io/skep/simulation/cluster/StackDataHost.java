@@ -241,7 +241,9 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
         } else if (!TaskPredicates.isWanted(task)) {
             return exit(task.getId(), TaskState.SHUTDOWN);
         } else if (status == TaskState.RUNNING) {
-            boolean broken = task.getSpec().getContainer().getImage().endsWith(SafeUpdateSimulation.BROKEN);
+            // A one-off task runs its own command instead of the broken application.
+            boolean broken = !task.hasOneOff()
+                    && task.getSpec().getContainer().getImage().endsWith(SafeUpdateSimulation.BROKEN);
             return broken ? exit(task.getId(), TaskState.FAILED) : status;
         } else if (task.getDesiredState() == TaskState.READY || !acceptsVolumes(task)) {
             return status;

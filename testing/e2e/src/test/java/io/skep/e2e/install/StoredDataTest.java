@@ -28,9 +28,13 @@ import io.skep.wire.Acknowledgement;
 import io.skep.wire.Cluster;
 import io.skep.wire.CompleteCopy;
 import io.skep.wire.DashboardLogin;
+import io.skep.wire.DrillRecord;
 import io.skep.wire.GitDeployment;
+import io.skep.wire.Node;
+import io.skep.wire.ProjectBackup;
 import io.skep.wire.ProtectionSettings;
 import io.skep.wire.ReplicaPair;
+import io.skep.wire.ReportedProject;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
@@ -57,7 +61,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * for each format that has been on the main branch. {@code format-5} is from release 0.3.0 (aaa6facf);
  * {@code format-5-early} predates its last object kinds. {@code format-6} and {@code format-6-replicas} are from
  * release 0.4.0 (61094533); {@code format-6-early} predates the deployment history. {@code format-7} is from release
- * 0.5.0 (84f8a4334); {@code format-7-early} predates its stored files, projects and periodic copies.
+ * 0.5.0 (84f8a4334); {@code format-7-early} predates its stored files, projects and periodic copies. {@code format-8}
+ * is from release 0.6.0 (6b8626433).
  */
 @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")
 class StoredDataTest {
@@ -193,7 +198,8 @@ class StoredDataTest {
         "format-6-early, 6, 9",
         "format-6, 6, 11",
         "format-7-early, 7, 11",
-        "format-7, 7, 13"
+        "format-7, 7, 13",
+        "format-8, 8, 15"
     })
     void readsDataOfEveryStoredFormat(String fixture, int format, int containers) throws Exception {
         // The stored data contains this host name prefix and subnet.
@@ -208,6 +214,9 @@ class StoredDataTest {
             } else {
                 host.exec("mount", "--mkdir", "--bind", root + "/pool", "/run/pool")
                         .expect();
+                if (format >= 8) {
+                    host.exec("mount", "--bind", root + "/srv", "/srv").expect();
+                }
                 host.startWithContainers("--shared-volume-root", "/run/pool");
             }
 
@@ -233,7 +242,8 @@ class StoredDataTest {
         "format-5, 5, 15, sha256:d492c9ebcb0425e72d7730996caaa4660651076c56edf76847580b58c3ff5eba",
         "format-6-early, 6, 16, sha256:882c039fda7c3047e990de18925121fced74b3c8f477d9e66a5aca00603354c8",
         "format-6, 6, 16, sha256:ea1e5b01d12173129737c623e29b275f659f5b98eccb1c029839f09ccae4c65c",
-        "format-7, 7, 17, sha256:9a853880761634b68db7efef93b8945660b065f865a59b9242b15b731af53d51"
+        "format-7, 7, 17, sha256:9a853880761634b68db7efef93b8945660b065f865a59b9242b15b731af53d51",
+        "format-8, 8, 17, sha256:4a5de19016a61930fda9b25887912ffa8c49260b5eb9ebfee941ae57b2fabf41"
     })
     void readsEveryObjectKindFromSnapshotAndLog(
             String fixture, int format, int kinds, String digest, @TempDir Path root) throws Exception {
@@ -332,6 +342,74 @@ class StoredDataTest {
                             .extracting(node -> node.getDescription().getHostname())
                             .containsExactly("stored2");
                 });
+    }
+
+    @Test
+    void readsTheNamesAndBackupsOfProjects(@TempDir Path root) throws Exception {
+        ClusterState state = replay("format-8", root);
+        Cluster cluster = Objects.requireNonNull(state.cluster());
+        Node manager = node(state, "stored1");
+
+        assertThat(cluster.getWatchesProjects()).isTrue();
+        assertThat(manager.getSpec().getAnnotations().getLabelsMap()).containsEntry("io.skep.projects", "approved");
+        for (String name : List.of("first", "second")) {
+            String project = name + "-photos";
+            assertThat(manager.getDescription().getProjects().getProjectsList())
+                    .extracting(ReportedProject::getName, ReportedProject::getDirectory)
+                    .contains(tuple(project, "/srv/" + project));
+            assertThat(manager.getProjectNames().getStoredList())
+                    .filteredOn(stored -> stored.getProject().equals(project))
+                    .singleElement()
+                    .satisfies(stored ->
+                            assertThat(stored.getLabelsMap().values()).contains(project + ".home", name + "-guest"));
+            assertThat(cluster.getBackups().getProjectsList())
+                    .filteredOn(backup -> backup.getName().equals(project))
+                    .singleElement()
+                    .satisfies(backup -> {
+                        assertThat(backup.getOutcome().hasSucceededAt()).isTrue();
+                        assertThat(backup.getDataList())
+                                .map(ProjectBackup.Data::getSource)
+                                .contains(project + "_db");
+                        assertThat(cluster.getBackups().getDrillsList())
+                                .extracting(DrillRecord::getApp, DrillRecord::getResult)
+                                .contains(tuple(backup.getKey(), DrillRecord.Result.PASSED));
+                    });
+            assertThat(state.table(Kind.DASHBOARD_LOGIN).values())
+                    .extracting(
+                            DashboardLogin::getUser,
+                            login -> login.getSessionMax().getSeconds())
+                    .contains(tuple(name + "-visitor", Duration.ofDays(300).toSeconds()));
+        }
+        assertThat(manager.getProjectNames().getProbesMap().values()).containsExactly("off", "off");
+    }
+
+    @Test
+    void readsTheProtectionOfAProject(@TempDir Path root) throws Exception {
+        ClusterState state = replay("format-8", root);
+        Node worker = node(state, "stored2");
+
+        ProtectionSettings settings = Objects.requireNonNull(state.cluster())
+                .getStackProtectionsOrThrow("project:second-photos")
+                .getSettings();
+        assertThat(settings.getMethod()).isEqualTo(ProtectionSettings.Method.PERIODIC);
+        assertThat(settings.getInterval().getSeconds()).isEqualTo(50 * 60);
+        assertThat(state.table(Kind.VOLUME).values())
+                .filteredOn(VolumeRecord::hasProject)
+                .singleElement()
+                .satisfies(recipe -> {
+                    assertThat(recipe.getProject().getName()).isEqualTo("second-photos");
+                    assertThat(recipe.getProject().getNeeds().getDataList()).contains("second-photos_db");
+                    assertThat(recipe.getPeriodic().getCopy().getLocation().getNodeId())
+                            .isEqualTo(worker.getId());
+                });
+        assertThat(worker.getSharedStateKey().getRecipient()).startsWith("age1");
+    }
+
+    private static Node node(ClusterState state, String hostname) {
+        return state.table(Kind.NODE).values().stream()
+                .filter(node -> node.getDescription().getHostname().equals(hostname))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static String previousArgument(StackUpdate update) {

@@ -36,13 +36,6 @@
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>io.skep</groupId>
-      <artifactId>api</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
     <!-- The client excludes it, but LimitsPageTest loads the manager's classes. -->
     <dependency>
       <groupId>io.skep</groupId>

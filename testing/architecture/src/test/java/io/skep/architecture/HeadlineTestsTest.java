@@ -13,7 +13,7 @@ class HeadlineTestsTest {
     private static final Path E2E = Checkout.ROOT.resolve("testing/e2e");
 
     /** Never raise this: a new entry replaces or extends an old one. */
-    private static final int MAX_ENTRIES = 27;
+    private static final int MAX_ENTRIES = 26;
 
     private final List<String> lines = Checkout.read(E2E.resolve("headline-tests"))
             .lines()

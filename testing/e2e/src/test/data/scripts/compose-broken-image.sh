@@ -1,0 +1,15 @@
+# shellcheck shell=bash
+# skep compose up rolls nothing back, but has copied the data.
+cat >compose.yaml <<'YAML'
+services:
+  web: {image: "app:${TAG:-1}", volumes: ["data:/data"]}
+volumes: {data: {}}
+YAML
+skep compose up --wait
+TAG=broken exit_code update skep compose up --safe
+result 'web after up --safe' runs web
+TAG=broken skep compose up -d || true
+await has_tasks web 1 Failed
+result 'web after up' runs web
+exit_code rollback skep stack rollback --data
+result 'web after the rollback' runs web

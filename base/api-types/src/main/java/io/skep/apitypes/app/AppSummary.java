@@ -39,16 +39,31 @@ public record AppSummary(
     /**
      * Whether an app answers now.
      *
-     * @param state as in {@code skep status history}
+     * @param state {@code Current} in one word
      * @param code the code of the cause, if there is one
-     * @param cause why it is not up
-     * @param current the state that the dashboard shows; absent without a quorum, and before 0.6.0
+     * @param cause as in {@code Current}, or why that is absent
+     * @param current its state; absent without a quorum
      */
     public record Health(
             AppAvailability.State state,
             @Nullable FindingCode code,
             String cause,
-            @Nullable CurrentState current) {}
+            @Nullable CurrentState current) {
+        public static final Health UNOBSERVED =
+                new Health(AppAvailability.State.UNOBSERVED, null, "this manager has no quorum", null);
+        public static final Health REMOVED = new Health(AppAvailability.State.REMOVED, null, "", null);
+
+        public static Health of(CurrentState current) {
+            AppAvailability.State state = switch (current.state()) {
+                case ANSWERING, UNCHECKED ->
+                    current.code() == null ? AppAvailability.State.UP : AppAvailability.State.DEGRADED;
+                case STARTING, STOPPED -> AppAvailability.State.PLANNED;
+                case FAILING -> AppAvailability.State.DOWN;
+                case UNKNOWN -> AppAvailability.State.UNKNOWN;
+            };
+            return new Health(state, current.code(), current.cause(), current);
+        }
+    }
 
     /**
      * The backups of an app's data.

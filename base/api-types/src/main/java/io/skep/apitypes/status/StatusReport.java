@@ -93,8 +93,8 @@ public record StatusReport(
      * The projects that the caller sees.
      *
      * @param total their number
-     * @param healthy those that have no fault, or are stopped
-     * @param stopped those that have neither a running container nor a fault
+     * @param healthy those that are not failing
+     * @param stopped those that are stopped
      */
     public record ProjectCounts(
             long total, long healthy, @OmitEmpty long stopped) {}

@@ -12,18 +12,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind "stack", "service" (outside any stack), "project" or "device"
  * @param name its name; for a project, {@code NODE/NAME}; for a device, the host and path of its route
- * @param state its present state
+ * @param state {@code Current} in one word
  * @param code the code of the cause, if there is one
- * @param cause why it is not up
+ * @param cause as in {@code Current}, or why that is absent
  * @param start when its history begins
- * @param percent the time up, as a share of the time up or down, rounded down to two decimals; absent if both are zero
- * @param outages the number of outages
- * @param totals of the whole history
- * @param days the totals of each 24 hours from the report's start
- * @param periods the times in which it was not up, newest first; only if the query names the app
- * @param current its present state, with that of each service; absent if it is removed or not observed, and before
- *     0.6.0
- * @param history the same 30 days by that state, with incidents; absent before 0.6.0
+ * @param percent as in {@code History}
+ * @param outages the number of incidents
+ * @param totals as in {@code History}, without the unchecked time
+ * @param days the same for each 24 hours from the report's start
+ * @param periods as in {@code History}, without the unchecked ones
+ * @param current its state, with that of each service; absent if it is removed or not observed
+ * @param history its states and incidents in the last 30 days
  */
 public record AppAvailability(
         String kind,
@@ -38,17 +37,17 @@ public record AppAvailability(
         List<Totals> days,
         @OmitEmpty List<Interval> periods,
         @Nullable CurrentState current,
-        @Nullable StateHistory history) {
+        StateHistory history) {
 
-    /** What was observed of an app. */
+    /** What an app's state means for its clients. */
     public enum State {
-        /** No fault is known. */
+        /** It runs, and no fault is known. Only time in which it answers counts as time up. */
         UP,
-        /** Some of its tasks, ports or routes fail. That counts as time up. */
+        /** It runs, with a fault that leaves clients served. */
         DEGRADED,
-        /** The device, or one of the app's services, does not answer. */
+        /** It has an incident. */
         DOWN,
-        /** It is stopped or starting on purpose. */
+        /** It is stopped or starting. */
         PLANNED,
         /** No manager with a quorum has observed it. */
         UNOBSERVED,
@@ -63,9 +62,9 @@ public record AppAvailability(
     /**
      * The time in each state.
      *
-     * @param upSeconds up or degraded
-     * @param downSeconds down
-     * @param plannedSeconds stopped or starting on purpose
+     * @param upSeconds answering
+     * @param downSeconds in incidents
+     * @param plannedSeconds stopped or starting
      * @param unobservedSeconds not observed
      */
     public record Totals(long upSeconds, long downSeconds, long plannedSeconds, long unobservedSeconds) {}

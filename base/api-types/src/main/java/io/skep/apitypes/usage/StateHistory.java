@@ -8,8 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An app's history by its state. Time in which nothing checked it counts as neither up nor down, as does all time up
- * that a release before 0.6.0 has recorded.
+ * An app's history by its state. Time in which nothing checked it counts as neither up nor down.
  *
  * @param percent the time answering, as a share of the time answering or failing, rounded down to two decimals; absent
  *     if both are zero, or if the app has run only unchecked

@@ -44,11 +44,12 @@ final class AppListCommand extends ApiCommand {
             fields.put("Name", name);
             fields.put("Kind", kind);
             fields.put("Node", node);
-            fields.put("State", health == null ? "" : JsonEnums.name(health.state()));
-            fields.put("Cause", health == null ? "" : health.cause());
             fields.put(
-                    "Current",
-                    current().map(state -> JsonEnums.name(state.state())).orElse(""));
+                    "State",
+                    health == null
+                            ? ""
+                            : current().map(now -> JsonEnums.name(now.state())).orElse("unobserved"));
+            fields.put("Cause", health == null ? "" : health.cause());
             fields.put("Services", services);
             fields.put("Links", links);
             return fields;
@@ -65,19 +66,7 @@ final class AppListCommand extends ApiCommand {
         }
 
         private String state() {
-            return current().map(CurrentState::describe).orElseGet(this::observation);
-        }
-
-        /** A manager without a quorum, or of release 0.5.0, knows no state. */
-        private String observation() {
-            if (health == null) {
-                return "";
-            }
-            return switch (health.state()) {
-                case UP -> "up";
-                case PLANNED -> health.cause().replaceFirst("^it is ", "");
-                default -> JsonEnums.name(health.state()) + ": " + health.cause();
-            };
+            return health == null ? "" : current().map(CurrentState::describe).orElse("unobserved: " + health.cause());
         }
     }
 

@@ -3,6 +3,7 @@ package io.skep.cli.backup;
 import io.skep.apitypes.app.AppRoutes;
 import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.app.ProjectSummary;
+import io.skep.apitypes.status.CurrentState;
 import io.skep.apitypes.usage.AppAvailability;
 import io.skep.http.ApiClient;
 import io.skep.http.PollLoop;
@@ -61,7 +62,7 @@ record AppAnswers(ApiClient api, Predicate<String> stacks, Predicate<String> pro
             if (health != null
                     && stacks.test(app.name())
                     && (isFailing(health)
-                            || (health.state() != AppAvailability.State.UP
+                            || (health.state() == AppAvailability.State.PLANNED
                                     && app.services().stream().anyMatch(waiting::contains)))) {
                 silent.put(
                         app.name(),
@@ -87,7 +88,11 @@ record AppAnswers(ApiClient api, Predicate<String> stacks, Predicate<String> pro
         return silent;
     }
 
+    /** An app that runs again need not wait for the end of its incident. */
     private static boolean isFailing(AppSummary.Health health) {
-        return health.state() != AppAvailability.State.UP && health.state() != AppAvailability.State.PLANNED;
+        CurrentState current = health.current();
+        return (current == null || current.recoveringSince() == null)
+                && health.state() != AppAvailability.State.UP
+                && health.state() != AppAvailability.State.PLANNED;
     }
 }

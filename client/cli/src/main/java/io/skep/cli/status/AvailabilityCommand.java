@@ -1,8 +1,11 @@
 package io.skep.cli.status;
 
 import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.status.AppState;
+import io.skep.apitypes.status.CurrentState;
 import io.skep.apitypes.usage.AppAvailability;
 import io.skep.apitypes.usage.AvailabilityReport;
+import io.skep.apitypes.usage.StateHistory;
 import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
@@ -24,14 +27,13 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep status history}: the apps' availability and outages. */
+/** {@code skep status history}: the apps' states and incidents. */
 @Command(
         name = "history",
-        description = "Show each app's availability in the last 30 days, or the outages of one app.",
-        footer = {"skep status history", "skep status history --incidents shop"},
+        description = "Show each app's incidents in the last 30 days, or the history of one app.",
+        footer = {"skep status history", "skep status history shop"},
         mixinStandardHelpOptions = true)
 final class AvailabilityCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -48,11 +50,6 @@ final class AvailabilityCommand implements Callable<Integer> {
             description = "A stack, a project, a service or the host name of a device")
     private String name = "";
 
-    @Option(
-            names = "--incidents",
-            description = "Count incidents instead of outages, and unchecked time as neither up nor down")
-    private boolean incidents;
-
     AvailabilityCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -67,50 +64,47 @@ final class AvailabilityCommand implements Callable<Integer> {
         }
         AvailabilityReport report = UsageRoutes.AVAILABILITY.response().read(response);
         ResponseText.printWarnings(terminal, report.warnings());
-        if (incidents) {
-            IncidentTables.print(report.apps(), terminal.out());
-            return CommandLine.ExitCode.OK;
-        }
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(
-                "APP", "KIND", "NOW", "AVAILABLE", "OUTAGES", "DOWN", "PLANNED", "UNOBSERVED", "SINCE", "STATE"));
+                "APP", "KIND", "STATE", "ANSWERED", "INCIDENTS", "FAILING", "UNCHECKED", "PLANNED", "UNOBSERVED"));
         report.apps().forEach(app -> rows.add(row(app)));
         TextTable.lines(rows).forEach(terminal.out()::println);
-        report.apps().stream().filter(app -> !app.periods().isEmpty()).forEach(this::printPeriods);
+        report.apps().stream().filter(app -> !app.history().periods().isEmpty()).forEach(this::printPeriods);
         return CommandLine.ExitCode.OK;
     }
 
     private static List<String> row(AppAvailability app) {
-        AppAvailability.Totals totals = app.totals();
-        Double percent = app.percent();
+        CurrentState current = app.current();
+        StateHistory.Seconds totals = app.history().totals();
+        Double percent = app.history().percent();
         return List.of(
                 JsonFields.printable(app.name()),
                 app.kind(),
-                JsonEnums.name(app.state()),
+                current == null ? JsonEnums.name(app.state()) : current.state().describe(),
                 percent == null ? "-" : String.format(Locale.ROOT, "%.2f%%", percent),
-                Integer.toString(app.outages()),
-                length(totals.downSeconds()),
+                Integer.toString(app.history().incidents()),
+                length(totals.failingSeconds()),
+                length(totals.uncheckedSeconds()),
                 length(totals.plannedSeconds()),
-                length(totals.unobservedSeconds()),
-                time(app.start()),
-                IncidentTables.state(app));
+                length(totals.unobservedSeconds()));
     }
 
     private void printPeriods(AppAvailability app) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("START", "DURATION", "STATE", "CAUSE"));
-        for (AppAvailability.Interval period : app.periods()) {
+        for (StateHistory.Stretch period : app.history().periods()) {
+            AppState state = period.state();
             rows.add(List.of(
                     time(period.start()),
                     length(Duration.between(period.start(), period.end()).toSeconds()),
-                    JsonEnums.name(period.state()),
+                    state == null ? "-" : state.describe(),
                     JsonFields.printable(period.cause())));
         }
         terminal.out().println();
         TextTable.lines(rows).forEach(terminal.out()::println);
     }
 
-    static String length(long seconds) {
+    private static String length(long seconds) {
         return seconds == 0 ? "-" : HumanDuration.format(Duration.ofSeconds(seconds));
     }
 

@@ -163,7 +163,7 @@ public final class StatusCommand implements Callable<Integer> {
         return headline(finding.severity().name(), finding);
     }
 
-    /** A finding about the whole cluster has no object, and that of an older manager has no code. */
+    /** A finding about the whole cluster has no object, and a code of a newer release has no name here. */
     private static String headline(String label, StatusEntry finding) {
         String object = (printable(finding.objectType()) + " " + printable(finding.name())).strip();
         return "%-9s %s%s%s"
@@ -230,11 +230,7 @@ public final class StatusCommand implements Callable<Integer> {
             return;
         }
         out.println("Nodes      " + nodes.ready() + "/" + nodes.total() + " ready");
-        out.println("Services   " + counts(services.total(), services.healthy(), services.stopped()));
-        StatusReport.ProjectCounts projects = status.projects();
-        if (projects != null) {
-            out.println("Projects   " + counts(projects.total(), projects.healthy(), projects.stopped()));
-        }
+        out.println("Services   " + describe(services));
         StatusReport.AppCounts apps = status.appStates();
         if (apps != null) {
             out.println("Apps       " + describe(apps));
@@ -253,8 +249,9 @@ public final class StatusCommand implements Callable<Integer> {
                 .collect(Collectors.joining(", "));
     }
 
-    private static String counts(long total, long healthy, long stopped) {
-        return (healthy - stopped) + "/" + (total - stopped) + " healthy"
+    private static String describe(StatusReport.ServiceCounts services) {
+        long stopped = services.stopped();
+        return (services.healthy() - stopped) + "/" + (services.total() - stopped) + " healthy"
                 + (stopped == 0 ? "" : ", " + stopped + " stopped");
     }
 }

@@ -1,13 +1,9 @@
 package io.skep.api.app;
 
-import io.skep.api.usage.AvailabilitySummary;
 import io.skep.apitypes.app.AppSummary;
-import io.skep.apitypes.usage.AppAvailability;
-import io.skep.control.status.explain.AppObservations;
 import io.skep.control.status.explain.ObservedApp;
 import io.skep.control.status.state.AppStates;
 import io.skep.store.ClusterState;
-import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySubject;
 import java.time.Instant;
 import java.util.Map;
@@ -18,30 +14,21 @@ final class AppHealth {
     private final AppStates states;
     private final boolean hasQuorum;
     private final Instant now;
-    private final Map<AvailabilitySubject, AvailabilitySpan> observations;
     private final Map<AvailabilitySubject, ObservedApp> signals;
 
     AppHealth(ClusterState state, AppStates states, boolean hasQuorum, Instant now) {
         this.states = states;
         this.hasQuorum = hasQuorum;
         this.now = now;
-        this.observations = AppObservations.of(state, now);
         this.signals = ObservedApp.all(state, now);
     }
 
     /** Returns null for an app that has only jobs. */
     AppSummary.@Nullable Health of(AvailabilitySubject app) {
-        AvailabilitySpan span = observations.get(app);
         ObservedApp observed = signals.get(app);
-        if (span == null || observed == null) {
+        if (observed == null) {
             return null;
         }
-        return hasQuorum
-                ? new AppSummary.Health(
-                        AvailabilitySummary.state(span),
-                        AvailabilitySummary.code(span),
-                        span.getCause(),
-                        states.current(observed, now))
-                : new AppSummary.Health(AppAvailability.State.UNOBSERVED, null, "this manager has no quorum", null);
+        return hasQuorum ? AppSummary.Health.of(states.current(observed, now)) : AppSummary.Health.UNOBSERVED;
     }
 }

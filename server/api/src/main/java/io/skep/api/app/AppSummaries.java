@@ -13,7 +13,7 @@ import io.skep.control.deployment.image.WatchedService;
 import io.skep.control.network.exposure.Audience;
 import io.skep.control.network.exposure.Entrance;
 import io.skep.control.network.exposure.Exposure;
-import io.skep.control.status.explain.AppObservations;
+import io.skep.control.status.explain.AppSubjects;
 import io.skep.control.status.explain.CallerHints;
 import io.skep.control.status.state.AppStates;
 import io.skep.store.ClusterState;
@@ -74,7 +74,7 @@ final class AppSummaries {
 
     private static AvailabilitySubject subject(String name, boolean isStack) {
         return AvailabilitySubject.newBuilder()
-                .setKind(isStack ? AppObservations.STACK : AppObservations.SERVICE)
+                .setKind(isStack ? AppSubjects.STACK : AppSubjects.SERVICE)
                 .setName(name)
                 .build();
     }
@@ -93,7 +93,7 @@ final class AppSummaries {
                 .toList();
         return new AppSummary(
                 app.getName(),
-                app.getKind().equals(AppObservations.STACK),
+                app.getKind().equals(AppSubjects.STACK),
                 names,
                 volumes,
                 health.of(app),

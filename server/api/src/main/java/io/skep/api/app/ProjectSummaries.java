@@ -9,7 +9,7 @@ import io.skep.control.network.proxy.ProjectService;
 import io.skep.control.network.proxy.ProxyLabels;
 import io.skep.control.project.Project;
 import io.skep.control.project.ProjectPolicy;
-import io.skep.control.status.explain.AppObservations;
+import io.skep.control.status.explain.AppSubjects;
 import io.skep.control.status.state.AppStates;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -61,8 +61,7 @@ final class ProjectSummaries {
                 ProjectPolicy.of(state, project).text(),
                 project.report().getDirectory(),
                 project.report().getFilesList(),
-                Objects.requireNonNull(
-                        health.of(AppObservations.subject(AppObservations.PROJECT, project.qualifiedName()))),
+                Objects.requireNonNull(health.of(AppSubjects.subject(AppSubjects.PROJECT, project.qualifiedName()))),
                 AppSummaries.links(entrances),
                 AppSummaries.audience(entrances),
                 services.stream()

@@ -23,12 +23,12 @@ import io.skep.control.data.verdict.Verdicts;
 import io.skep.control.model.Nodes;
 import io.skep.control.project.Project;
 import io.skep.control.status.explain.Acknowledgements;
+import io.skep.control.status.explain.AppSubjects;
 import io.skep.control.status.explain.ClusterConditions;
 import io.skep.control.status.explain.ClusterStatus;
 import io.skep.control.status.explain.FindingSubjects;
 import io.skep.control.status.explain.FloatingAddressStatus;
 import io.skep.control.status.explain.ObservedApp;
-import io.skep.control.status.explain.ProjectHealth;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.control.status.explain.RecentDeployments;
 import io.skep.control.status.explain.StackUpdateFindings;
@@ -40,6 +40,7 @@ import io.skep.notify.ClusterFindings;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.AvailabilitySubject;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.Service;
@@ -232,6 +233,7 @@ public final class StatusEndpoints {
                 .sorted(Finding.ORDER)
                 .toList();
         findings.removeIf(acknowledgements::cover);
+        Map<AvailabilitySubject, CurrentState> apps = appStates(state, visible, now);
         return report(
                 self(state).name(),
                 findings,
@@ -241,20 +243,22 @@ public final class StatusEndpoints {
                 new StatusReport.ServiceCounts(visible.services().size(), status.healthyServices(), stopped),
                 new ActivityJson(visible).all(),
                 forCaller(state, verdicts),
-                projects(state, visible, now),
-                AvailabilityRunner.observes(cluster) ? appStates(state, visible, now) : null);
+                projectCounts(apps),
+                AvailabilityRunner.observes(cluster) ? appCounts(apps.values()) : null);
     }
 
-    private StatusReport.@Nullable AppCounts appStates(ClusterState state, ClusterState visible, Instant now) {
+    private Map<AvailabilitySubject, CurrentState> appStates(ClusterState state, ClusterState visible, Instant now) {
         Set<String> projects = Project.all(visible).stream().map(Project::id).collect(Collectors.toSet());
-        List<CurrentState> apps = ObservedApp.all(state, now).values().stream()
+        return ObservedApp.all(state, now).values().stream()
                 .filter(app -> !app.services().isEmpty()
                         && app.services().stream()
                                 .map(part -> part.findings().id())
                                 .allMatch(id -> projects.contains(id)
                                         || visible.services().get(id) != null))
-                .map(app -> states.current(app, now))
-                .toList();
+                .collect(Collectors.toMap(ObservedApp::subject, app -> states.current(app, now)));
+    }
+
+    private static StatusReport.@Nullable AppCounts appCounts(Collection<CurrentState> apps) {
         Map<AppState, Long> counts =
                 apps.stream().collect(Collectors.groupingBy(CurrentState::state, Collectors.counting()));
         return apps.isEmpty()
@@ -270,21 +274,16 @@ public final class StatusEndpoints {
                                 .count());
     }
 
-    private static StatusReport.@Nullable ProjectCounts projects(
-            ClusterState state, ClusterState visible, Instant now) {
-        List<ProjectHealth> all = Project.all(visible).stream()
-                .map(project -> ProjectHealth.of(state, project, now))
-                .toList();
-        return all.isEmpty()
-                ? null
-                : new StatusReport.ProjectCounts(
-                        all.size(),
-                        all.stream()
-                                .filter(each -> each.isStopped()
-                                        || (each.faults().isEmpty()
-                                                && !Nodes.isDown(each.project().node())))
-                                .count(),
-                        all.stream().filter(ProjectHealth::isStopped).count());
+    private static StatusReport.@Nullable ProjectCounts projectCounts(Map<AvailabilitySubject, CurrentState> apps) {
+        StatusReport.AppCounts counts = appCounts(apps.entrySet().stream()
+                .filter(app -> app.getKey().getKind().equals(AppSubjects.PROJECT))
+                .map(Map.Entry::getValue)
+                .toList());
+        if (counts == null) {
+            return null;
+        }
+        long healthy = counts.answering() + counts.unchecked() + counts.starting() + counts.stopped();
+        return new StatusReport.ProjectCounts(healthy + counts.failing(), healthy, counts.stopped());
     }
 
     /** Returns all findings that the caller sees, whether they are acknowledged or not. */

@@ -6,7 +6,7 @@ import static io.skep.api.usage.AvailabilitySpans.hasOutage;
 import static io.skep.api.usage.AvailabilitySpans.length;
 import static io.skep.api.usage.AvailabilitySpans.sum;
 
-import io.skep.control.status.explain.AppObservations;
+import io.skep.control.status.explain.AppSignal;
 import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySpan.State;
 import java.util.ArrayList;
@@ -18,13 +18,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The observed spans of one app. A new span only fills gaps unless it is a correction, and old ones expire by the
+ * The states of one app, as spans. A new span only fills gaps unless it is a correction, and old ones expire by the
  * amount of recorded time, so a wrong clock overwrites and expires nothing. Not thread-safe.
  */
 final class AppTimeline {
     static final long KEPT_SECONDS = (long) UsageHistory.DAYS * UsageFile.DAY_SECONDS;
 
-    /** Makes outages the last spans to lose their exact times. */
+    /** Makes incidents the last spans to lose their exact times. */
     private static final int OUTAGE_WEIGHT = 100;
 
     private final NavigableMap<Long, AvailabilitySpan> byStart = new TreeMap<>();
@@ -81,7 +81,7 @@ final class AppTimeline {
         fill(span);
     }
 
-    /** An outage stays one span while its symptoms change, and keeps its first cause unless a better one is found. */
+    /** An incident stays one span while its symptoms change, and keeps its first cause unless a better one is found. */
     private void joinAt(long time) {
         Map.Entry<Long, AvailabilitySpan> before = byStart.lowerEntry(time);
         AvailabilitySpan second = byStart.get(time);
@@ -94,7 +94,8 @@ final class AppTimeline {
                 && first.getState() != State.MIXED
                 && (first.getState() != State.PLANNED || first.getCode().equals(second.getCode()))) {
             boolean better = !first.getCode().equals(second.getCode())
-                    && AppObservations.causeRank(second) > AppObservations.causeRank(first);
+                    && AppSignal.causeRank(AvailabilitySpans.code(second))
+                            > AppSignal.causeRank(AvailabilitySpans.code(first));
             replace(first, second, better ? second : first);
         }
     }

@@ -3,6 +3,7 @@ package io.skep.api.usage;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.status.CurrentState;
 import io.skep.apitypes.usage.AppAvailability;
 import io.skep.apitypes.usage.AvailabilityReport;
@@ -11,7 +12,7 @@ import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.Lookups;
 import io.skep.control.project.Project;
-import io.skep.control.status.explain.AppObservations;
+import io.skep.control.status.explain.AppSubjects;
 import io.skep.control.status.explain.ObservedApp;
 import io.skep.control.status.state.AppStates;
 import io.skep.manager.ClusterAccess;
@@ -20,7 +21,6 @@ import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
 import io.skep.wire.AvailabilityLog;
 import io.skep.wire.AvailabilitySpan;
-import io.skep.wire.AvailabilitySpan.State;
 import io.skep.wire.AvailabilitySubject;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
@@ -63,42 +63,20 @@ public final class AvailabilityEndpoints {
         Map<AvailabilitySubject, AvailabilityLog.App> recorded = recorded(cluster, state, observes, warnings);
         Instant now = cluster.now();
         long end = now.getEpochSecond();
-        Map<AvailabilitySubject, AvailabilitySpan> current = AppObservations.of(state, now);
-        if (current.size() > AvailabilityHistory.APPS_MAX) {
+        Map<AvailabilitySubject, ObservedApp> existing = ObservedApp.all(state, now);
+        if (existing.size() > AvailabilityHistory.APPS_MAX) {
             warnings.add("only " + AvailabilityHistory.APPS_MAX + " apps have a history");
         }
-        Map<AvailabilitySubject, ObservedApp> signals = observes ? ObservedApp.all(state, now) : Map.of();
         List<AppAvailability> apps = new ArrayList<>();
         for (AvailabilitySubject app :
-                select(state, Stream.concat(recorded.keySet().stream(), current.keySet().stream()), name)) {
-            AvailabilitySpan present = current.get(app);
-            if (present == null || !observes) {
-                present = AvailabilitySpan.newBuilder()
-                        .setState(present == null ? State.REMOVED : State.UNOBSERVED)
-                        .build();
-            }
-            AvailabilityLog.App log = recorded.getOrDefault(app, AvailabilityLog.App.getDefaultInstance());
-            AppTimeline timeline = timeline(log.getSpansList(), present, end);
-            ObservedApp observed = signals.get(app);
-            CurrentState latest = observed == null ? null : states.current(observed, now);
-            AppTimeline byState = timeline(
-                    log.getStatesList(),
-                    latest == null
-                            ? StateSpans.ofObserved(present)
-                            : StateSpans.of(latest.state(), latest.code(), latest.cause()),
-                    end);
-            if (latest != null) {
-                StateSpans.anticipate(byState, log.getStatesList(), latest, end);
-            }
-            timeline.spans().forEach(span -> byState.fill(StateSpans.ofObserved(span)));
-            apps.add(AvailabilitySummary.of(
-                    app,
-                    timeline,
-                    present,
-                    end,
-                    !name.isEmpty(),
-                    latest,
-                    StateSpans.summarize(byState, end, !name.isEmpty())));
+                select(state, Stream.concat(recorded.keySet().stream(), existing.keySet().stream()), name)) {
+            ObservedApp observed = existing.get(app);
+            AppSummary.Health health = observed == null
+                    ? AppSummary.Health.REMOVED
+                    : observes ? AppSummary.Health.of(states.current(observed, now)) : AppSummary.Health.UNOBSERVED;
+            List<AvailabilitySpan> spans =
+                    StateSpans.read(recorded.getOrDefault(app, AvailabilityLog.App.getDefaultInstance()));
+            apps.add(AvailabilitySummary.of(app, health, timeline(spans, health, end), end, !name.isEmpty()));
         }
         if (apps.isEmpty() && !name.isEmpty()) {
             throw new ApiException(404, "app " + name + " not found; skep status history lists the apps");
@@ -107,16 +85,27 @@ public final class AvailabilityEndpoints {
         return new AvailabilityReport(last.minusSeconds(AppTimeline.KEPT_SECONDS), last, apps, warnings);
     }
 
-    /** Bridges the seconds since the last observation. */
-    private static AppTimeline timeline(List<AvailabilitySpan> spans, AvailabilitySpan present, long end) {
+    /** Bridges the seconds since the last observation, and applies a transition that the next one will record. */
+    private static AppTimeline timeline(List<AvailabilitySpan> spans, AppSummary.Health health, long end) {
         AppTimeline timeline = new AppTimeline();
         spans.forEach(timeline::fill);
-        spans.reversed().stream()
-                .map(AvailabilitySpan::getEndEpochSecond)
-                .filter(last -> last <= end)
+        AvailabilitySpan last = spans.reversed().stream()
+                .filter(span -> span.getEndEpochSecond() <= end)
                 .findFirst()
-                .filter(last -> present.getState() == State.REMOVED || end - last <= AppStates.OBSERVATION_SECONDS_MAX)
-                .ifPresent(last -> timeline.fill(AvailabilitySpans.during(present, last, end)));
+                .orElse(null);
+        CurrentState current = health.current();
+        if (last != null && health.state() == AppAvailability.State.REMOVED) {
+            timeline.fill(AvailabilitySpans.during(StateSpans.REMOVED, last.getEndEpochSecond(), end));
+        } else if (last != null && current != null) {
+            AvailabilitySpan present = StateSpans.of(current);
+            if (end - last.getEndEpochSecond() <= AppStates.OBSERVATION_SECONDS_MAX) {
+                timeline.fill(AvailabilitySpans.during(present, last.getEndEpochSecond(), end));
+            }
+            if (last.getState() != present.getState()) {
+                timeline.correct(
+                        AvailabilitySpans.during(present, current.since().getEpochSecond(), end));
+            }
+        }
         return timeline;
     }
 
@@ -139,7 +128,7 @@ public final class AvailabilityEndpoints {
 
     private List<AvailabilitySubject> select(ClusterState state, Stream<AvailabilitySubject> apps, String name) {
         CallerPermissions rights = permissions.get();
-        Map<AvailabilitySubject, List<Service>> services = AppObservations.services(state);
+        Map<AvailabilitySubject, List<Service>> services = AppSubjects.services(state);
         Service named = state.services().byName(name);
         Set<String> projects = Project.all(AuthorizedView.of(state, rights)).stream()
                 .map(Project::qualifiedName)
@@ -147,10 +136,10 @@ public final class AvailabilityEndpoints {
         return apps.distinct()
                 .filter(app -> name.isEmpty()
                         || app.getName().equals(name)
-                        || (app.getKind().equals(AppObservations.PROJECT)
+                        || (app.getKind().equals(AppSubjects.PROJECT)
                                 && app.getName().endsWith("/" + name))
-                        || (named != null && AppObservations.appOf(named).equals(app)))
-                .filter(app -> app.getKind().equals(AppObservations.PROJECT)
+                        || (named != null && AppSubjects.appOf(named).equals(app)))
+                .filter(app -> app.getKind().equals(AppSubjects.PROJECT)
                         ? rights.isAdministrator() || projects.contains(app.getName())
                         : isVisible(rights, app, services.getOrDefault(app, List.of())))
                 .sorted(Comparator.comparing(AvailabilitySubject::getName).thenComparing(AvailabilitySubject::getKind))
@@ -159,7 +148,7 @@ public final class AvailabilityEndpoints {
 
     /** A cause may name any service of the app, so a role by labels has to cover them all. */
     private static boolean isVisible(CallerPermissions rights, AvailabilitySubject app, List<Service> services) {
-        Role role = app.getKind().equals(AppObservations.STACK)
+        Role role = app.getKind().equals(AppSubjects.STACK)
                 ? rights.roleForStack(app.getName())
                 : rights.roleFor(Annotations.getDefaultInstance());
         return role != Role.NONE

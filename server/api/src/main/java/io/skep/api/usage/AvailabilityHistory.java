@@ -5,7 +5,6 @@ import io.skep.control.status.state.AppStateMachine;
 import io.skep.control.status.state.AppStates;
 import io.skep.linux.AtomicFiles;
 import io.skep.wire.AvailabilityLog;
-import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySubject;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -25,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One manager's record of the apps' availability, in memory and in one file.
+ * One manager's record of the apps' states, in memory and in one file.
  *
  * <p>The file is replaced every ten minutes, and after a change as soon as a limit on the write rate allows, which
  * spares SD cards. At most {@value #APPS_MAX} apps are recorded; removed ones give way first. Thread-safe.
@@ -38,25 +37,10 @@ final class AvailabilityHistory {
     private static final int APP_SPANS_MAX = 500;
     private static final int SAVE_SECONDS_MAX = 600;
     private static final int SAVED_BYTES_PER_SECOND = 500;
-    private static final AvailabilitySpan REMOVED = AvailabilitySpan.newBuilder()
-            .setState(AvailabilitySpan.State.REMOVED)
-            .build();
-
-    /** An app's time as it was observed, and by its state. */
-    private record Timelines(AppTimeline observed, AppTimeline states) {
-        Timelines() {
-            this(new AppTimeline(), new AppTimeline());
-        }
-
-        int size() {
-            return observed.size() + states.size();
-        }
-    }
 
     private final Path dataRoot;
-    private final Map<AvailabilitySubject, Timelines> apps = new LinkedHashMap<>();
+    private final Map<AvailabilitySubject, AppTimeline> apps = new LinkedHashMap<>();
     private @Nullable String clusterId;
-    private Map<AvailabilitySubject, AvailabilitySpan> observed = Map.of();
     private Map<AvailabilitySubject, AppStateMachine> states = Map.of();
     private long observedAt;
     private long savedAt;
@@ -84,11 +68,7 @@ final class AvailabilityHistory {
     }
 
     /** Records an observation of all apps, and returns whether it follows the last one without a gap. */
-    synchronized boolean add(
-            String cluster,
-            long epochSecond,
-            Map<AvailabilitySubject, AvailabilitySpan> current,
-            Map<AvailabilitySubject, AppStateMachine> currentStates) {
+    synchronized boolean add(String cluster, long epochSecond, Map<AvailabilitySubject, AppStateMachine> current) {
         if (!cluster.equals(clusterId)) {
             clusterId = cluster;
             apps.clear();
@@ -99,14 +79,11 @@ final class AvailabilityHistory {
         if (continuous) {
             apps.forEach((app, timeline) -> {
                 int before = timeline.size();
-                timeline.observed()
-                        .fill(AvailabilitySpans.during(observed.getOrDefault(app, REMOVED), observedAt, epochSecond));
-                recordState(timeline.states(), states.get(app), currentStates.get(app), epochSecond);
+                record(timeline, states.get(app), current.get(app), epochSecond);
                 changed |= timeline.size() != before;
             });
         }
-        observed = current;
-        states = currentStates;
+        states = current;
         observedAt = epochSecond;
         admit();
         if (Math.abs(epochSecond - savedAt)
@@ -116,13 +93,11 @@ final class AvailabilityHistory {
         return continuous;
     }
 
-    private void recordState(
+    private void record(
             AppTimeline timeline, @Nullable AppStateMachine before, @Nullable AppStateMachine after, long now) {
-        if (before == null) {
-            return;
-        }
-        timeline.fill(AvailabilitySpans.during(StateSpans.of(before), observedAt, now));
-        if (after != null && !after.since().equals(before.since())) {
+        timeline.fill(
+                AvailabilitySpans.during(before == null ? StateSpans.REMOVED : StateSpans.of(before), observedAt, now));
+        if (before != null && after != null && !after.since().equals(before.since())) {
             timeline.correct(
                     AvailabilitySpans.during(StateSpans.of(after), after.since().getEpochSecond(), now));
         }
@@ -130,13 +105,13 @@ final class AvailabilityHistory {
 
     private void admit() {
         List<AvailabilitySubject> added =
-                observed.keySet().stream().filter(app -> !apps.containsKey(app)).toList();
+                states.keySet().stream().filter(app -> !apps.containsKey(app)).toList();
         apps.keySet().stream()
-                .filter(app -> !observed.containsKey(app))
+                .filter(app -> !states.containsKey(app))
                 .limit(Math.max(0, apps.size() + added.size() - APPS_MAX))
                 .toList()
                 .forEach(apps::remove);
-        added.stream().limit(APPS_MAX - apps.size()).forEach(app -> apps.put(app, new Timelines()));
+        added.stream().limit(APPS_MAX - apps.size()).forEach(app -> apps.put(app, new AppTimeline()));
     }
 
     /** Fills the gaps with what another manager of this cluster has observed. */
@@ -146,9 +121,7 @@ final class AvailabilityHistory {
         }
         for (AvailabilityLog.App app : other.getAppsList()) {
             if (apps.size() < APPS_MAX || apps.containsKey(app.getSubject())) {
-                Timelines own = apps.computeIfAbsent(app.getSubject(), _ -> new Timelines());
-                app.getSpansList().forEach(own.observed()::fill);
-                app.getStatesList().forEach(own.states()::fill);
+                StateSpans.read(app).forEach(apps.computeIfAbsent(app.getSubject(), _ -> new AppTimeline())::fill);
                 changed = true;
             }
         }
@@ -159,10 +132,7 @@ final class AvailabilityHistory {
             return saved(dataRoot);
         }
         AvailabilityLog.Builder log = AvailabilityLog.newBuilder().setClusterId(clusterId);
-        apps.forEach((app, timeline) -> log.addAppsBuilder()
-                .setSubject(app)
-                .addAllSpans(timeline.observed().spans())
-                .addAllStates(timeline.states().spans()));
+        apps.forEach((app, timeline) -> log.addAppsBuilder().setSubject(app).addAllStates(timeline.spans()));
         return log.build();
     }
 
@@ -172,12 +142,9 @@ final class AvailabilityHistory {
         }
         int spansMax = Math.min(APP_SPANS_MAX, SPANS_MAX / apps.size());
         apps.entrySet()
-                .removeIf(app -> !observed.containsKey(app.getKey())
-                        && app.getValue().observed().removedSeconds() > AppTimeline.KEPT_SECONDS);
-        apps.values().forEach(timeline -> {
-            timeline.observed().trim(spansMax);
-            timeline.states().trim(spansMax);
-        });
+                .removeIf(app -> !states.containsKey(app.getKey())
+                        && app.getValue().removedSeconds() > AppTimeline.KEPT_SECONDS);
+        apps.values().forEach(timeline -> timeline.trim(spansMax));
         savedAt = observedAt;
         changed = false;
         try {

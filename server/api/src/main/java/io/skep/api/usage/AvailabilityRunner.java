@@ -9,16 +9,13 @@ import io.skep.common.LeaderRunner;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.control.project.Project;
-import io.skep.control.status.explain.AppObservations;
 import io.skep.control.status.explain.ObservedApp;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.control.status.state.AppStateMachine;
 import io.skep.control.status.state.AppStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.AvailabilityLog;
-import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySubject;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
@@ -33,8 +30,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Advances the apps' states and records their availability on every manager, while it has a quorum. After a gap, a
- * manager copies what the others have observed, so the history outlives any one of them without a write to Raft.
+ * Advances the apps' states and records them on every manager, while it has a quorum. After a gap, a manager copies
+ * what the others have observed, so the history outlives any one of them without a write to Raft.
  */
 public final class AvailabilityRunner implements LeaderRunner<ClusterAccess> {
     private static final Duration PERIOD = Duration.ofSeconds(10);
@@ -96,13 +93,12 @@ public final class AvailabilityRunner implements LeaderRunner<ClusterAccess> {
             }
             Instant now = cluster.now();
             long startNanos = System.nanoTime();
-            Map<AvailabilitySubject, AvailabilitySpan> apps = AppObservations.of(state, now);
             Map<AvailabilitySubject, AppStateMachine> machines =
                     states.advance(ObservedApp.all(state, now).values(), now);
             long pauseMillis = Duration.ofNanos(System.nanoTime() - startNanos)
                     .multipliedBy(PAUSE_FACTOR)
                     .toMillis();
-            if (!history.add(record.getId(), now.getEpochSecond(), apps, machines)) {
+            if (!history.add(record.getId(), now.getEpochSecond(), machines)) {
                 // The others may not have recorded the gap's last seconds yet, so they are asked again.
                 var _ = copy(cluster, Set.of());
                 copied.clear();
@@ -125,7 +121,7 @@ public final class AvailabilityRunner implements LeaderRunner<ClusterAccess> {
                         && !member.nodeId().equals(nodeId.get())
                         && !skipped.contains(member.nodeId()))
                 .flatMap(member -> Stream.ofNullable(state.nodes().get(member.nodeId())))
-                .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES)
+                .filter(NodeCapabilities::isSkep)
                 .toList();
         List<Optional<AvailabilityLog>> logs = ask(cluster, peers);
         Set<String> responded = new HashSet<>();

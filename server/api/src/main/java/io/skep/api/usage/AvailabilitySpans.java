@@ -1,8 +1,11 @@
 package io.skep.api.usage;
 
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySpan.State;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The arithmetic of spans. */
 final class AvailabilitySpans {
@@ -35,6 +38,10 @@ final class AvailabilitySpans {
                 .setUncheckedSeconds(Math.round(span.getUncheckedSeconds() * share))
                 .setOutages((int) Math.round(span.getOutages() * share))
                 .build();
+    }
+
+    static @Nullable FindingCode code(AvailabilitySpan span) {
+        return span.getCode().isEmpty() ? null : JsonEnums.find(FindingCode.class, span.getCode());
     }
 
     static boolean hasOutage(AvailabilitySpan span) {

@@ -2,23 +2,29 @@ package io.skep.api.usage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.status.AppState;
 import io.skep.apitypes.usage.AppAvailability;
 import io.skep.apitypes.usage.AppAvailability.Totals;
 import io.skep.apitypes.usage.StateHistory;
 import io.skep.control.status.explain.AppSignal;
 import io.skep.control.status.explain.ObservedApp;
+import io.skep.control.status.state.AppStateMachine;
 import io.skep.control.status.state.AppStates;
+import io.skep.wire.AvailabilityLog;
 import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySpan.State;
 import io.skep.wire.AvailabilitySubject;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,12 +44,14 @@ final class AvailabilityHistoryTest {
         return AvailabilitySpan.newBuilder().setState(state).build();
     }
 
-    /** Observes one state at the start of a time, during it and at its end. */
-    private void observe(State state, int seconds, AvailabilityHistory... managers) {
+    /** Observes one state, or no app, at the start of a time, during it and at its end. */
+    private void observe(@Nullable AppState state, int seconds, AvailabilityHistory... managers) {
+        Map<AvailabilitySubject, AppStateMachine> apps = state == null
+                ? Map.of()
+                : Map.of(SHOP, AppStateMachine.of(AppSignal.of(state), Instant.ofEpochSecond(now)));
         for (long time = now; time <= now + seconds; time += 10) {
             for (AvailabilityHistory manager : managers) {
-                var _ = manager.add(
-                        "cluster", time, state == State.REMOVED ? Map.of() : Map.of(SHOP, span(state)), Map.of());
+                var _ = manager.add("cluster", time, apps);
             }
         }
         now += seconds;
@@ -56,13 +64,12 @@ final class AvailabilityHistoryTest {
 
     private AppAvailability summary(AvailabilityHistory history) {
         AppTimeline timeline = new AppTimeline();
-        history.log().getApps(0).getSpansList().forEach(timeline::fill);
+        history.log().getApps(0).getStatesList().forEach(timeline::fill);
         return summary(timeline);
     }
 
     private AppAvailability summary(AppTimeline timeline) {
-        return AvailabilitySummary.of(
-                SHOP, timeline, span(State.UP), now, true, null, StateSpans.summarize(new AppTimeline(), now, true));
+        return AvailabilitySummary.of(SHOP, AppSummary.Health.UNOBSERVED, timeline, now, true);
     }
 
     /** Sends one signal every ten seconds. */
@@ -71,7 +78,6 @@ final class AvailabilityHistoryTest {
             var _ = history.add(
                     "cluster",
                     now,
-                    Map.of(SHOP, span(State.UP)),
                     states.advance(List.of(new ObservedApp(SHOP, signal, List.of())), Instant.ofEpochSecond(now)));
         }
     }
@@ -79,11 +85,12 @@ final class AvailabilityHistoryTest {
     private StateHistory byState(AvailabilityHistory history) {
         AppTimeline timeline = new AppTimeline();
         history.log().getApps(0).getStatesList().forEach(timeline::fill);
-        return StateSpans.summarize(timeline, now - 10, true);
+        return AvailabilitySummary.of(SHOP, AppSummary.Health.UNOBSERVED, timeline, now - 10, true)
+                .history();
     }
 
     @Test
-    void anIncidentHasTheTimesOfItsSignsAndLeavesTheReleasedFiguresAlone() {
+    void anIncidentHasTheTimesOfItsSignsAndUncheckedTimeIsNeitherUpNorDown() {
         AvailabilityHistory history = new AvailabilityHistory(root);
         AppStates states = new AppStates();
         signal(history, states, AppSignal.of(AppState.UNCHECKED), 500);
@@ -98,7 +105,42 @@ final class AvailabilityHistoryTest {
         assertThat(byState(history).totals()).isEqualTo(new StateHistory.Seconds(300, 100, 500, 0, 0));
         assertThat(byState(history).incidents()).isOne();
         assertThat(byState(history).percent()).isEqualTo(75.0);
-        assertThat(summary(history).percent()).isEqualTo(100.0);
+        assertThat(summary(history).percent()).isEqualTo(75.0);
+        assertThat(summary(history).outages()).isOne();
+        assertThat(summary(history).totals().upSeconds()).isEqualTo(300);
+    }
+
+    @Test
+    void aCrashLoopThatIsStoredAsPlainObservationsIsOneIncident() throws IOException {
+        AppTimeline observations = new AppTimeline();
+        append(observations, State.UP, 100);
+        for (int i = 0; i < 16; i++) {
+            append(observations, State.DOWN, 5);
+            append(observations, i % 2 == 0 ? State.UP : State.DEGRADED, 3);
+        }
+        append(observations, State.UP, 57);
+        append(observations, State.DOWN, 10);
+        append(observations, State.PLANNED, 5);
+        append(observations, State.DOWN, 10);
+        append(observations, State.UP, 50);
+        AvailabilityLog.Builder log = AvailabilityLog.newBuilder().setClusterId("cluster");
+        log.addAppsBuilder()
+                .setSubject(SHOP)
+                .addAllSpans(observations.spans())
+                .addStates(AvailabilitySpans.during(span(State.UP), now - 20, now));
+        Path file = Files.createDirectories(root.resolve("usage")).resolve("availability");
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
+            log.build().writeTo(out);
+        }
+
+        AvailabilityHistory history = new AvailabilityHistory(root);
+        observe(AppState.ANSWERING, 10, history);
+        history.save();
+
+        assertThat(summary(history).history().incidents()).isEqualTo(3);
+        assertThat(summary(history).history().totals()).isEqualTo(new StateHistory.Seconds(30, 145, 190, 5, 0));
+        assertThat(AvailabilityHistory.saved(root).getApps(0).getSpansList()).isEmpty();
+        assertThat(summary(new AvailabilityHistory(root))).isEqualTo(summary(history));
     }
 
     @Test
@@ -117,13 +159,13 @@ final class AvailabilityHistoryTest {
     @Test
     void aPowerCutKeepsTheOutagesAndIsNeitherUpNorDown() {
         AvailabilityHistory history = new AvailabilityHistory(root);
-        observe(State.PLANNED, 20, history);
-        observe(State.REMOVED, 50, history);
-        observe(State.DOWN, 100, history);
-        observe(State.UP, 10, history);
+        observe(AppState.STOPPED, 20, history);
+        observe(null, 50, history);
+        observe(AppState.FAILING, 100, history);
+        observe(AppState.ANSWERING, 10, history);
         now += 3600;
         history = new AvailabilityHistory(root);
-        observe(State.UP, 190, history);
+        observe(AppState.ANSWERING, 190, history);
 
         assertThat(summary(history).totals()).isEqualTo(new Totals(200, 100, 20, 3600));
         assertThat(summary(history).percent()).isEqualTo(66.66);
@@ -136,10 +178,10 @@ final class AvailabilityHistoryTest {
     void anotherManagerOfTheClusterFillsAGap() {
         AvailabilityHistory oak = new AvailabilityHistory(root.resolve("oak"));
         AvailabilityHistory elm = new AvailabilityHistory(root.resolve("elm"));
-        observe(State.DOWN, 50, oak, elm);
-        observe(State.DOWN, 50, elm);
-        observe(State.UP, 50, elm);
-        observe(State.UP, 50, oak, elm);
+        observe(AppState.FAILING, 50, oak, elm);
+        observe(AppState.FAILING, 50, elm);
+        observe(AppState.ANSWERING, 50, elm);
+        observe(AppState.ANSWERING, 50, oak, elm);
 
         oak.merge(elm.log().toBuilder().setClusterId("other").build());
         assertThat(summary(oak).totals()).isEqualTo(new Totals(50, 50, 0, 100));
@@ -151,11 +193,11 @@ final class AvailabilityHistoryTest {
     @ValueSource(ints = {-400 * DAY, 400 * DAY})
     void aWrongClockExpiresNothing(int error) {
         AvailabilityHistory history = new AvailabilityHistory(root);
-        observe(State.DOWN, 50, history);
+        observe(AppState.FAILING, 50, history);
         now += error;
-        observe(State.UP, 100, history);
+        observe(AppState.ANSWERING, 100, history);
         now -= error;
-        observe(State.UP, 20, history);
+        observe(AppState.ANSWERING, 20, history);
         assertThat(summary(history).totals())
                 .extracting(Totals::upSeconds, Totals::downSeconds)
                 .containsExactly(20L, 50L);
@@ -163,11 +205,11 @@ final class AvailabilityHistoryTest {
 
     @Test
     void aDamagedFileBeginsANewHistory() throws IOException {
-        observe(State.DOWN, 50, new AvailabilityHistory(root));
+        observe(AppState.FAILING, 50, new AvailabilityHistory(root));
         Path file = root.resolve("usage/availability");
         Files.write(file, Arrays.copyOf(Files.readAllBytes(file), 30));
         AvailabilityHistory history = new AvailabilityHistory(root);
-        observe(State.UP, 20, history);
+        observe(AppState.ANSWERING, 20, history);
         assertThat(summary(history).totals()).isEqualTo(new Totals(20, 0, 0, 0));
     }
 

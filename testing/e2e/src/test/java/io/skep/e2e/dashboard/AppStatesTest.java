@@ -189,10 +189,10 @@ class AppStatesTest {
         browser.awaitTextIn(".evidence", "<b>no database", "All logs");
         audit.check("apps");
         Await.untilMatches(
-                "several outages",
+                "several crashes",
                 PROBES,
-                () -> host.skep("status", "history", "crash").expect(),
-                text -> text.split(" down ", -1).length > 4);
+                () -> host.docker("service", "ps", "crash").expect(),
+                text -> text.split(" Failed ", -1).length > 4);
         assertThat(history("crash")).containsPattern("failing +- +1 |failing +0.00% +1 ");
         browser.press("Availability");
         browser.awaitText("Incidents", "crash");
@@ -289,7 +289,7 @@ class AppStatesTest {
     }
 
     private String history(String app) {
-        return host.skep("status", "history", "--incidents", app).expect();
+        return host.skep("status", "history", app).expect();
     }
 
     private String container(String service) {

@@ -63,7 +63,7 @@ class AvailabilityTest {
 
     @Test
     @Order(1)
-    void plannedStopsAreNoticesAndNoOutages() throws IOException {
+    void plannedStopsAreNoticesAndNoIncidents() throws IOException {
         Path password = Files.writeString(lab.state().resolve("password"), "secret");
         first.skep(
                         "backup",
@@ -79,7 +79,9 @@ class AvailabilityTest {
                     .isNotEmpty()
                     .allMatch(line -> line.startsWith("NOTICE") && line.endsWith("[service_interrupted]"));
         }
-        assertThat(history(first)).containsPattern("shop +stack +up +\\S+ +0 ").contains("planned");
+        assertThat(history(first))
+                .containsPattern("shop +stack +answering +\\S+ +0 ")
+                .contains("stopped");
     }
 
     @Test
@@ -89,7 +91,7 @@ class AvailabilityTest {
                 "the device's outage",
                 LabSwarm.SOON.multipliedBy(2),
                 () -> first.skep("status", "history", "nas.home.arpa").expect(),
-                text -> text.contains("device   down") && text.contains("CAUSE"));
+                text -> text.contains("device   failing") && text.contains("CAUSE"));
         assertThat(as(user("vera", "viewer", "shop"), "status history").expect())
                 .contains("shop")
                 .doesNotContain("nas");
@@ -164,7 +166,7 @@ class AvailabilityTest {
 
     @Test
     @Order(4)
-    void theDashboardShowsOutagesAndAcknowledges() throws Exception {
+    void theDashboardShowsIncidentsAndAcknowledges() throws Exception {
         constrain("add");
         LabHost laptop = lab.add(4);
         Process server = new ProcessBuilder(

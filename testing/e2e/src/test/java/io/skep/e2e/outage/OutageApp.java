@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -213,7 +212,7 @@ final class OutageApp {
 
     /** Returns the incidents that no earlier call has returned, since its first start. */
     List<IncidentComparison.Stretch> takeIncidents() {
-        return Objects.requireNonNull(cluster.availability(historyName).history()).periods().stream()
+        return cluster.availability(historyName).history().periods().stream()
                 .filter(period -> period.state() == AppState.FAILING && takenIncidents.add(period.start()))
                 .map(period -> new IncidentComparison.Stretch(period.start(), period.end()))
                 .toList();

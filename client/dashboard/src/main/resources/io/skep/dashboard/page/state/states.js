@@ -23,3 +23,10 @@ export function stateStatus({ State, Cause }) {
   const status = STATUSES[State] ?? STATUSES.unknown;
   return Cause && (State === 'answering' || State === 'unchecked') ? { ...status, tone: 'warning' } : status;
 }
+
+/**
+ * An app has no state if it is removed, or if the manager has no quorum.
+ * @param {{Current?: Current, State: string}} health
+ * @returns {Status}
+ */
+export const healthStatus = ({ Current, State }) => (Current ? stateStatus(Current) : { label: State, tone: 'neutral' });

@@ -5,8 +5,7 @@ import { plural } from '../lib/format.js';
 import { appSummaries } from '../state/apps.js';
 import { cluster } from '../state/cluster.js';
 import { stackStatus } from '../state/model.js';
-import { stateStatus } from '../state/states.js';
-import { availabilityStatus } from './availability.js';
+import { healthStatus } from '../state/states.js';
 import { badge, quiet, relativeTime } from './components.js';
 import { icon } from './icons.js';
 import { portLinks } from './service-table.js';
@@ -14,13 +13,6 @@ import { portLinks } from './service-table.js';
 /** @typedef {import('../state/apps.js').App} App */
 /** @typedef {import('../state/apps.js').AppSummary} AppSummary */
 /** @typedef {import('../state/model.js').Status} Status */
-
-/** @type {Partial<Record<Api.Finding['Code'], Status>>} */
-const PLANNED = {
-  service_stopped: { label: 'stopped', tone: 'neutral' },
-  task_starting: { label: 'starting', tone: 'busy' },
-  deployment_in_progress: { label: 'deploying', tone: 'busy' },
-};
 
 /** @type {Partial<Record<NonNullable<AppSummary['Survival']>['Verdict'], Status['tone']>>} */
 const SURVIVAL_TONES = { survives: 'ok', 'survives-with-loss': 'ok', unconfirmed: 'warning', waits: 'warning', 'one-copy': 'warning' };
@@ -33,14 +25,6 @@ const BACKUP_PROBLEMS = {
   partial: { label: 'incomplete', tone: 'warning' },
   none: { label: 'none', tone: 'warning' },
 };
-
-/**
- * A manager without a quorum, or of release 0.5, knows no state.
- * @param {NonNullable<AppSummary['Health']>} health
- * @returns {Status}
- */
-export const healthStatus = ({ Current, State, Code = 'unknown' }) =>
-  (Current && stateStatus(Current)) || (State === 'planned' && PLANNED[Code]) || availabilityStatus(State);
 
 /**
  * Without the manager's verdict, this is only the state of the tasks.

@@ -3,46 +3,21 @@
 import { h } from '../lib/dom.js';
 import { formatDateTime, formatDuration, formatNumber, plural } from '../lib/format.js';
 import { poll } from '../lib/query.js';
-import { stateStatus } from '../state/states.js';
+import { healthStatus, stateStatus } from '../state/states.js';
 import { badge, card, link, quiet, whenLoaded } from './components.js';
 import { table } from './table.js';
 
 /** @typedef {Api.Item<Api.Get<'availability'>['Apps']>} App */
-/** @typedef {NonNullable<App['History']>} History */
+/** @typedef {App['History']} History */
 
 const MAX_AGE_MILLIS = 10_000;
 const PERIODS_SHOWN = 5;
 
-/** @type {Partial<Record<App['State'], import('../state/model.js').Tone>>} */
-const TONES = { up: 'ok', degraded: 'warning', mixed: 'warning', down: 'critical', planned: 'busy' };
-
 /** @param {string} [name] adds the periods of that app */
 export const availability = (name) => poll('skep/availability', { name }, MAX_AGE_MILLIS);
 
-/** @param {App['State']} state */
-export const availabilityStatus = (state) => ({ label: state, tone: TONES[state] ?? 'neutral' });
-
 /** @param {number} seconds */
 const length = (seconds) => (seconds ? formatDuration(1000 * seconds) : '–');
-
-/**
- * A manager of release 0.5 knows neither incidents nor whether an app was checked.
- * @param {App} app
- * @returns {History}
- */
-function historyOf({ History, Outages, Totals, Days, Periods }) {
-  /** @param {App['Totals']} totals */
-  const seconds = (totals) => ({ ...totals, AnsweringSeconds: 0, UncheckedSeconds: totals.UpSeconds, FailingSeconds: totals.DownSeconds });
-  return History ?? {
-    Incidents: Outages,
-    Totals: seconds(Totals),
-    Days: Days.map(seconds),
-    Periods: Periods?.map((period) => ({ ...period, State: period.State === 'down' ? 'failing' : undefined })),
-  };
-}
-
-/** @param {App} app */
-const presentStatus = ({ Current, State }) => (Current ? stateStatus(Current) : availabilityStatus(State));
 
 /**
  * A bar for each day, for the eye only. Even a short incident gets a visible part.
@@ -58,12 +33,12 @@ const percent = ({ Percent }) => typeof Percent === 'number' && `${Percent.toFix
 /** @param {App[]} apps */
 export const availabilityTable = (apps) => table({
   label: 'Availability',
-  rows: apps.map((app) => ({ app, history: historyOf(app) })),
+  rows: apps.map((app) => ({ app, history: app.History })),
   key: ({ app }) => `${app.Kind} ${app.Name}`,
   whenEmpty: 'There are no apps yet.',
   columns: [
     { title: 'App', sortKey: ({ app }) => app.Name, cell: ({ app }) => [link(app.Name, 'availability', app.Name), h('small', {}, app.Kind)] },
-    { title: 'Now', sortKey: ({ app }) => presentStatus(app).label, cell: ({ app }) => badge(presentStatus(app)) },
+    { title: 'Now', sortKey: ({ app }) => healthStatus(app).label, cell: ({ app }) => badge(healthStatus(app)) },
     { title: '30 days', cell: ({ history }) => dayBars(history) },
     { title: 'Answered', style: 'number', sortKey: ({ history }) => history.Percent ?? -1, cell: ({ history }) => percent(history) || '–' },
     { title: 'Incidents', style: 'number', sortKey: ({ history }) => history.Incidents, cell: ({ history }) => formatNumber(history.Incidents) },
@@ -80,7 +55,7 @@ export const availabilityTable = (apps) => table({
  */
 const periodsTable = (app, pageSize) => table({
   label: `History of the ${app.Kind}`,
-  rows: historyOf(app).Periods ?? [],
+  rows: app.History.Periods ?? [],
   key: (period) => period.Start,
   pageSize,
   whenEmpty: `No interruption since ${formatDateTime(app.Start)}.`,
@@ -105,4 +80,4 @@ const summary = (history) => h('div', { class: 'body actions' }, dayBars(history
  * @param {string} name
  */
 export const availabilityCard = (kind, name) => card('Availability', whenLoaded(availability(name), ({ Apps }) =>
-  Apps.filter((app) => app.Kind === kind && app.Name === name).map((app) => [summary(historyOf(app)), periodsTable(app, PERIODS_SHOWN)])));
+  Apps.filter((app) => app.Kind === kind && app.Name === name).map((app) => [summary(app.History), periodsTable(app, PERIODS_SHOWN)])));

@@ -2,7 +2,8 @@
 
 import { h } from '../lib/dom.js';
 import { cluster } from '../state/cluster.js';
-import { healthStatus, nameLinks } from './app-facts.js';
+import { healthStatus } from '../state/states.js';
+import { nameLinks } from './app-facts.js';
 import { quiet } from './components.js';
 import { icon } from './icons.js';
 

@@ -3,7 +3,6 @@
 import { stackProbes } from '../actions/check-actions.js';
 import { checkVersions } from '../actions/update-actions.js';
 import { h } from '../lib/dom.js';
-import { capitalize } from '../lib/format.js';
 import { appHistory, findingsOfApp } from '../state/apps.js';
 import { clusterStatus } from '../state/findings.js';
 import { actionButtons } from '../ui/action-dialog.js';
@@ -48,7 +47,7 @@ export function overviewTab(app) {
     findings.length > 0 && card('Needs attention', findingsList(findings)),
     health?.Current
       ? stateNotice(health.Current, stackProbes(app), findings.some(({ Kind }) => Kind === 'service'))
-      : findings.length === 0 && health?.Cause && notice(health.State === 'planned' ? 'busy' : 'warning', `${capitalize(health.State)}: ${health.Cause}`),
+      : findings.length === 0 && health?.Cause && notice('warning', `Unobserved: ${health.Cause}`),
     h('div', { class: 'pair' }, app.summary && summaryCard(app), lastChange && lastChangeCard(lastChange)),
     card('Services', serviceTable(app.services, {})),
     health && availabilityCard(app.isStack ? 'stack' : 'service', app.name),

@@ -66,7 +66,7 @@ function overviewTab(project) {
   const { Findings = [], Notices = [] } = clusterStatus().data ?? {};
   const findings = [...Findings, ...Notices].filter(({ ID }) => ID === projectId(project));
   return [
-    findings.length > 0 ? card('Needs attention', findingsList(findings)) : project.Health.State === 'down' && diagnosis('project', projectId(project)),
+    findings.length > 0 ? card('Needs attention', findingsList(findings)) : project.Health.Current?.State === 'failing' && diagnosis('project', projectId(project)),
     project.Health.Current && stateNotice(project.Health.Current, projectProbes(project), findings.some(({ Kind }) => Kind === 'service')),
     card('Summary', properties([
       ['Link', projectLinks(project)],

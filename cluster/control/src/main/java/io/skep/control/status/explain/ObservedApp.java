@@ -3,6 +3,7 @@ package io.skep.control.status.explain;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.AppState;
+import io.skep.control.network.proxy.RouteProbes;
 import io.skep.control.project.Project;
 import io.skep.store.ClusterState;
 import io.skep.wire.AvailabilitySubject;
@@ -44,13 +45,13 @@ public record ObservedApp(AvailabilitySubject subject, AppSignal signal, List<Pa
         Map<AvailabilitySubject, ObservedApp> apps = new LinkedHashMap<>();
         ProbeEvidence probes = new ProbeEvidence(state, now);
         StackSignals stacks = new StackSignals(state, probes, now);
-        AppObservations.services(state).forEach((app, services) -> apps.put(app, of(app, stacks.of(services))));
+        AppSubjects.services(state).forEach((app, services) -> apps.put(app, of(app, stacks.of(services))));
         for (Project project : Project.all(state)) {
-            AvailabilitySubject app = AppObservations.subject(AppObservations.PROJECT, project.qualifiedName());
-            apps.put(app, of(app, new ProjectSignals(state, project, probes, now).all()));
+            ObservedApp app = of(state, project, probes, now);
+            apps.put(app.subject(), app);
         }
         for (DeviceHealth device : DeviceHealth.all(state)) {
-            AvailabilitySubject app = AppObservations.subject(AppObservations.DEVICE, device.name());
+            AvailabilitySubject app = AppSubjects.subject(AppSubjects.DEVICE, device.name());
             Finding fault = device.fault();
             AppSignal signal = fault == null
                     ? AppSignal.of(AppState.ANSWERING)
@@ -61,7 +62,19 @@ public record ObservedApp(AvailabilitySubject subject, AppSignal signal, List<Pa
                             probes.failingSince(device.name()));
             apps.put(app, new ObservedApp(app, signal, List.of()));
         }
+        for (String name : RouteProbes.ofDevices(state).keySet()) {
+            apps.computeIfAbsent(
+                    AppSubjects.subject(AppSubjects.DEVICE, name),
+                    app -> new ObservedApp(
+                            app, new AppSignal(AppState.UNCHECKED, null, "no proxy could probe it", null), List.of()));
+        }
         return apps;
+    }
+
+    static ObservedApp of(ClusterState state, Project project, ProbeEvidence probes, Instant now) {
+        return of(
+                AppSubjects.subject(AppSubjects.PROJECT, project.qualifiedName()),
+                new ProjectSignals(state, project, probes, now).all());
     }
 
     private static ObservedApp of(AvailabilitySubject app, List<Part> services) {
@@ -78,7 +91,7 @@ public record ObservedApp(AvailabilitySubject subject, AppSignal signal, List<Pa
         List<AppSignal> signals = services.stream().map(Part::signal).toList();
         return signals.stream()
                 .filter(signal -> signal.seen() == AppState.FAILING)
-                .max(Comparator.comparingInt(signal -> AppObservations.causeRank(signal.code())))
+                .max(Comparator.comparingInt(signal -> AppSignal.causeRank(signal.code())))
                 .or(() -> deciding.isEmpty() ? Optional.of(AppSignal.stopped()) : Optional.empty())
                 .or(() -> signals.stream()
                         .filter(signal -> !signal.runs() && signal.code() != FindingCode.SERVICE_STOPPED)

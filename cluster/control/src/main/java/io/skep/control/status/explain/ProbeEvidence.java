@@ -1,11 +1,8 @@
 package io.skep.control.status.explain;
 
 import io.skep.apitypes.status.AppState;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.proxy.ProbeRing;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
-import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.BackendFailure;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,14 +21,11 @@ final class ProbeEvidence {
     private final Map<String, List<BackendFailure>> failures = new HashMap<>();
 
     private final ProbeRing ring;
-    private final boolean reportsPasses;
     private final Instant now;
 
     ProbeEvidence(ClusterState state, Instant now) {
         this.now = now;
         this.ring = ProbeRing.of(state);
-        this.reportsPasses = ring.covered().stream()
-                .anyMatch(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.SAFEGUARDS);
         ring.nodes().forEach(node -> passed.addAll(node.getDescription().getProbedTasksList()));
         ProbeVerdict.reports(state)
                 .forEach(each -> failures.computeIfAbsent(
@@ -67,16 +61,24 @@ final class ProbeEvidence {
      * @param probed whether it is meant to get probes
      */
     AppSignal running(
-            String name, String serviceId, AvailabilitySpan remark, boolean checked, boolean probed, Instant started) {
+            String name,
+            String serviceId,
+            @Nullable AppSignal remark,
+            boolean checked,
+            boolean probed,
+            Instant started) {
         boolean awaitsProbe = probed
-                && reportsPasses
-                && remark.getCode().isEmpty()
+                && !ring.covered().isEmpty()
+                && remark == null
                 && failures.getOrDefault(serviceId, List.of()).stream()
                         .allMatch(each -> each.getDoubt() == BackendFailure.Doubt.NONE)
                 && now.isBefore(started.plus(ProxyFaults.SLOW_START));
-        return !checked && awaitsProbe
-                ? AppSignal.starting(name + " has not passed a probe yet")
-                : AppSignal.of(checked ? AppState.ANSWERING : AppState.UNCHECKED, remark)
-                        .withSince(started);
+        if (!checked && awaitsProbe) {
+            return AppSignal.starting(name + " has not passed a probe yet");
+        }
+        AppState seen = checked ? AppState.ANSWERING : AppState.UNCHECKED;
+        return remark == null
+                ? AppSignal.of(seen).withSince(started)
+                : new AppSignal(seen, remark.code(), remark.cause(), started);
     }
 }

@@ -11,7 +11,6 @@ import io.skep.control.network.proxy.RouteTable;
 import io.skep.control.project.Project;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.ProjectContainer;
 import io.skep.wire.ProxyRoute;
 import java.time.Instant;
@@ -77,14 +76,15 @@ public final class ProjectExplainer {
                                         + proxy.certificate(route).summary()));
             }
         }
-        AvailabilitySpan span = health.observe(state);
+        AppSignal signal = ObservedApp.of(state, project, new ProbeEvidence(state, now), now)
+                .signal();
+        String cause = signal.code() == FindingCode.SERVICE_STOPPED ? "it is stopped" : signal.cause();
         long up = project.containers().stream().filter(Project::isUp).count();
         return new Explanation(
                 "project",
                 project.id(),
                 project.qualifiedName(),
-                up + "/" + project.containers().size() + " containers running"
-                        + (span.getCause().isEmpty() ? "" : "; " + span.getCause()),
+                up + "/" + project.containers().size() + " containers running" + (cause.isEmpty() ? "" : "; " + cause),
                 findings.list());
     }
 }

@@ -8,8 +8,6 @@ import io.skep.common.Times;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.text.ControlCharacters;
 import io.skep.common.text.ShellWords;
-import io.skep.control.model.Nodes;
-import io.skep.control.model.Shutdowns;
 import io.skep.control.model.TaskPorts;
 import io.skep.control.network.proxy.ProbeRing;
 import io.skep.control.network.proxy.ProjectService;
@@ -17,11 +15,7 @@ import io.skep.control.network.proxy.RouteProbes;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.control.project.Project;
 import io.skep.store.ClusterState;
-import io.skep.store.view.DisplayFormat;
-import io.skep.wire.AvailabilitySpan;
-import io.skep.wire.AvailabilitySpan.State;
 import io.skep.wire.BackendFailure;
-import io.skep.wire.Node;
 import io.skep.wire.ProjectContainer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -172,41 +166,7 @@ public record ProjectHealth(Project project, List<Finding> faults) {
                 .withKey(service.name() + " probe"));
     }
 
-    public boolean isStopped() {
+    boolean isStopped() {
         return faults.isEmpty() && project.containers().stream().noneMatch(Project::isUp);
-    }
-
-    /** Returns whether the project answers, as a span without times. */
-    public AvailabilitySpan observe(ClusterState state) {
-        Node node = project.node();
-        if (isStopped()) {
-            return AppObservations.span(State.PLANNED, FindingCode.SERVICE_STOPPED, "it is stopped");
-        } else if (Shutdowns.current(state) != null) {
-            return AppObservations.span(State.PLANNED, FindingCode.SHUTDOWN_IN_PROGRESS, "the cluster is shut down");
-        } else if (Shutdowns.isRebooting(state, node.getId())) {
-            return AppObservations.span(State.PLANNED, FindingCode.REBOOT_IN_PROGRESS, "its host is being rebooted");
-        } else if (Nodes.isDown(node)) {
-            return AppObservations.span(
-                    State.DOWN, FindingCode.NODE_UNAVAILABLE, "node " + DisplayFormat.name(node) + " is down");
-        } else if (!faults.isEmpty()) {
-            Finding worst = faults.getFirst();
-            return AppObservations.span(
-                    worst.severity() == Severity.CRITICAL ? State.DOWN : State.DEGRADED, worst.code(), worst.message());
-        }
-        // A helper that the owner leaves stopped is no downtime, but a stopped entrance is.
-        List<ProjectService> entrances = ProjectService.of(project).stream()
-                .filter(service -> !service.ports().isEmpty() || service.wantsRoute())
-                .toList();
-        if (!entrances.isEmpty() && entrances.stream().noneMatch(service -> Project.isUp(service.container()))) {
-            ProjectContainer first = entrances.getFirst().container();
-            return AppObservations.span(
-                    State.PLANNED, FindingCode.SERVICE_STOPPED, label(project, first) + " " + describe(first));
-        }
-        return project.containers().stream()
-                .filter(container -> container.getState() == ProjectContainer.State.STARTING)
-                .findFirst()
-                .map(container -> AppObservations.span(
-                        State.PLANNED, FindingCode.TASK_STARTING, label(project, container) + " is starting"))
-                .orElse(AppObservations.UP);
     }
 }

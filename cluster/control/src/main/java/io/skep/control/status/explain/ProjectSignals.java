@@ -4,22 +4,21 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.AppState;
 import io.skep.common.Times;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.Shutdowns;
 import io.skep.control.network.proxy.ProbeLabel;
 import io.skep.control.network.proxy.ProjectService;
 import io.skep.control.project.Project;
 import io.skep.store.ClusterState;
-import io.skep.wire.AvailabilitySpan;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
 import io.skep.wire.ProjectContainer;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Derives the signals of a project's services from its {@link ProjectHealth}, which also decides its findings. */
 final class ProjectSignals {
-    private static final Set<FindingCode> ABOUT_THE_NODE =
-            Set.of(FindingCode.NODE_UNAVAILABLE, FindingCode.SHUTDOWN_IN_PROGRESS, FindingCode.REBOOT_IN_PROGRESS);
-
     private final Project project;
     private final ProbeEvidence probes;
     private final ProjectHealth health;
@@ -29,10 +28,19 @@ final class ProjectSignals {
         this.project = project;
         this.probes = probes;
         this.health = ProjectHealth.of(state, project, now);
-        AvailabilitySpan span = health.observe(state);
-        AppSignal whole = AppSignal.of(
-                span.getState() == AvailabilitySpan.State.DOWN ? AppState.FAILING : AppState.STOPPED, span);
-        this.common = whole.code() != null && ABOUT_THE_NODE.contains(whole.code()) ? whole : null;
+        this.common = health.isStopped() ? null : ofNode(state, project.node());
+    }
+
+    private static @Nullable AppSignal ofNode(ClusterState state, Node node) {
+        if (Shutdowns.current(state) != null) {
+            return AppSignal.shutDown();
+        } else if (Shutdowns.isRebooting(state, node.getId())) {
+            return AppSignal.of(AppState.STOPPED, FindingCode.REBOOT_IN_PROGRESS, "its host is being rebooted");
+        }
+        return Nodes.isDown(node)
+                ? AppSignal.of(
+                        AppState.FAILING, FindingCode.NODE_UNAVAILABLE, "node " + DisplayFormat.name(node) + " is down")
+                : null;
     }
 
     List<ObservedApp.Part> all() {
@@ -56,11 +64,8 @@ final class ProjectSignals {
                 .filter(each -> each.key().startsWith(service.name() + " "))
                 .findFirst()
                 .orElse(null);
-        AvailabilitySpan remark = fault == null
-                ? AppObservations.UP
-                : AppObservations.span(AvailabilitySpan.State.DEGRADED, fault.code(), fault.message());
         if (fault != null && fault.severity() == Finding.Severity.CRITICAL) {
-            return AppSignal.of(AppState.FAILING, remark)
+            return AppSignal.failing(fault)
                     .withSince(Project.isUp(container) ? probes.failingSince(service.id()) : since);
         } else if (!Project.isUp(container)) {
             return AppSignal.stopped();
@@ -71,7 +76,7 @@ final class ProjectSignals {
         return probes.running(
                 name,
                 service.id(),
-                remark,
+                fault == null ? null : AppSignal.failing(fault),
                 probed ? probes.hasPassed(container.getId()) : container.getHealthChecked(),
                 probed,
                 since);

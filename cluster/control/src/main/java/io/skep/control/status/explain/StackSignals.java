@@ -12,8 +12,6 @@ import io.skep.control.network.proxy.ProbeLabel;
 import io.skep.control.network.proxy.RouteProbes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.AvailabilitySpan;
-import io.skep.wire.AvailabilitySpan.State;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
@@ -28,31 +26,28 @@ import org.jspecify.annotations.Nullable;
 final class StackSignals {
     private final ClusterState state;
     private final ProbeEvidence probes;
-    private final AppObservations observations;
+    private final ServiceFaults faults;
     private final Instant now;
 
     StackSignals(ClusterState state, ProbeEvidence probes, Instant now) {
         this.state = state;
         this.probes = probes;
-        this.observations = new AppObservations(state, now);
+        this.faults = new ServiceFaults(state, now);
         this.now = now;
     }
 
     List<ObservedApp.Part> of(List<Service> services) {
-        AvailabilitySpan common = observations.ofAll(services);
+        AppSignal common = faults.ofAll(services);
         return services.stream().map(service -> part(service, common)).toList();
     }
 
-    private ObservedApp.Part part(Service service, @Nullable AvailabilitySpan common) {
+    private ObservedApp.Part part(Service service, @Nullable AppSignal common) {
         boolean passed = probes.hasPassed(RouteProbes.oldestTask(state, service.getId()));
-        AppSignal signal = common == null
-                ? signal(service, passed)
-                : AppSignal.of(common.getState() == State.DOWN ? AppState.FAILING : AppState.STOPPED, common);
         return new ObservedApp.Part(
                 DisplayFormat.serviceName(service),
                 FindingSubjects.of(service),
-                signal,
-                AppObservations.isEntrance(service),
+                common == null ? signal(service, passed) : common,
+                service.getSpec().hasProxy() || service.getSpec().getEndpoint().getPortsCount() > 0,
                 passed,
                 service.getSpec().getAnnotations().getLabelsOrDefault(SkepLabel.PROBE.key(), ""),
                 ProbeLabel.nameablePorts(service.getSpec()));
@@ -60,27 +55,22 @@ final class StackSignals {
 
     private AppSignal signal(Service service, boolean passed) {
         ServiceHealth health = ServiceHealth.of(state, service, now);
-        AvailabilitySpan span = observations.ofService(service, health);
-        if (span == null) {
-            return AppSignal.stopped();
-        } else if (span.getState() == State.UP || span.getState() == State.DEGRADED) {
-            return running(service, health, health.starting() ? AppObservations.UP : span, passed);
+        if (health.state() == ServiceHealth.State.HEALTHY) {
+            return health.running() > 0 ? running(service, health, null, passed) : faults.withoutTasks(service);
         }
-        AppSignal stop = AppSignal.of(AppState.STOPPED, span);
-        Task missing = health.example();
-        if (health.plannedStop() != null) {
-            return isHeld(service) ? stop : AppSignal.starting(span.getCause());
+        AppSignal stop = faults.plannedStop(service, health);
+        if (health.state() != ServiceHealth.State.DOWN && !faults.failsAllRoutes(service, health)) {
+            return running(
+                    service, health, stop != null || health.starting() ? null : faults.fault(service, health), passed);
+        } else if (stop != null && health.plannedStop() != null) {
+            return isHeld(service) ? stop : AppSignal.starting(stop.cause());
         } else if (health.starting()) {
+            Task missing = health.example();
             TaskWait wait = missing == null ? TaskWait.NONE : TaskWaits.of(missing.getStatus());
-            return AppSignal.starting(DisplayFormat.serviceName(service)
-                    + (wait.isEmpty()
-                            ? " is starting"
-                            : ": " + wait.text().lines().findFirst().orElse("")));
-        } else if (span.getState() == State.PLANNED && stop.code() != FindingCode.TASK_STARTING) {
-            return stop;
+            return AppSignal.starting(
+                    DisplayFormat.serviceName(service) + (wait.isEmpty() ? " is starting" : ": " + wait.text()));
         }
-        AvailabilitySpan fault = span.getState() == State.DOWN ? span : observations.fault(State.DOWN, service, health);
-        return AppSignal.of(AppState.FAILING, fault).withSince(probes.failingSince(service.getId()));
+        return stop != null ? stop : faults.fault(service, health).withSince(probes.failingSince(service.getId()));
     }
 
     private boolean isHeld(Service service) {
@@ -89,7 +79,7 @@ final class StackSignals {
                 .anyMatch(VolumeRecord::hasHold);
     }
 
-    private AppSignal running(Service service, ServiceHealth health, AvailabilitySpan remark, boolean passed) {
+    private AppSignal running(Service service, ServiceHealth health, @Nullable AppSignal remark, boolean passed) {
         List<Task> tasks = state.tasksOfService(service.getId()).stream()
                 .filter(TaskStates::isServing)
                 .toList();
@@ -100,7 +90,10 @@ final class StackSignals {
         boolean loops = health.state() == ServiceHealth.State.DEGRADED
                 && ClusterStatus.code(service, health) == FindingCode.SERVICE_CRASH_LOOP;
         if (loops && health.desired() == 1 && now.isBefore(started.plus(stableRun(service)))) {
-            return new AppSignal(AppState.FAILING, FindingCode.SERVICE_CRASH_LOOP, remark.getCause(), null);
+            return AppSignal.of(
+                    AppState.FAILING,
+                    FindingCode.SERVICE_CRASH_LOOP,
+                    faults.fault(service, health).cause());
         }
         boolean probed = !RouteProbes.of(state, service).isEmpty()
                 || !probes.ring().ports(state, service).isEmpty();

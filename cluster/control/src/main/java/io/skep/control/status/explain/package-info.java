@@ -6,8 +6,7 @@
  *       and {@code skep status}.
  *   <li>{@link TaskOutage}, {@link RecentDeployments}: why a running task is unreachable; the deployment that a problem
  *       follows.
- *   <li>{@link PlannedStop}, {@link Acknowledgements}, {@link AppObservations}: tasks that are missing on purpose;
- *       acknowledged findings; whether each app answers.
+ *   <li>{@link PlannedStop}, {@link Acknowledgements}: tasks that are missing on purpose; acknowledged findings.
  *   <li>{@link ObservedApp}: the signals from which each app's state follows.
  *   <li>{@link FindingCauses}: groups findings by cause, for notifications.
  * </ul>

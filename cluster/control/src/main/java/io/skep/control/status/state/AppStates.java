@@ -3,8 +3,8 @@ package io.skep.control.status.state;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.status.AppState;
 import io.skep.apitypes.status.CurrentState;
-import io.skep.control.status.explain.AppObservations;
 import io.skep.control.status.explain.AppSignal;
+import io.skep.control.status.explain.AppSubjects;
 import io.skep.control.status.explain.DeviceHealth;
 import io.skep.control.status.explain.ObservedApp;
 import io.skep.wire.AvailabilitySubject;
@@ -51,7 +51,7 @@ public final class AppStates {
             AppStateMachine own = last.next(key, app.signal(), now);
             machines.put(key, own);
             apps.put(app.subject(), own);
-            if (own.state() == AppState.FAILING && app.subject().getKind().equals(AppObservations.DEVICE)) {
+            if (own.state() == AppState.FAILING && app.subject().getKind().equals(AppSubjects.DEVICE)) {
                 failing.add(DeviceHealth.subject(app.subject().getName()));
             }
             for (ObservedApp.Part part : app.services()) {

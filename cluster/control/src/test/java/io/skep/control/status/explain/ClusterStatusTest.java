@@ -8,6 +8,7 @@ import io.skep.apitypes.finding.Finding.Category;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -17,7 +18,6 @@ import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Acknowledgement;
-import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
@@ -151,22 +151,23 @@ class ClusterStatusTest {
     }
 
     private String observation() {
-        AvailabilitySpan span = AppObservations.of(cluster.state(), cluster.world.now())
+        AppSignal signal = ObservedApp.all(cluster.state(), cluster.world.now())
                 .values()
                 .iterator()
-                .next();
-        return (span.getState() + " " + span.getCode()).strip();
+                .next()
+                .signal();
+        return signal.seen() + (signal.code() == null ? "" : " " + JsonEnums.name(signal.code()));
     }
 
     @Test
     void restartIsANoticeAtEachStep() {
         create(1, _ -> {});
         restart();
-        assertThat(observation()).isEqualTo("PLANNED service_interrupted");
+        assertThat(observation()).isEqualTo("STARTING task_starting");
         do {
             assertThat(findings()).allMatch(finding -> finding.severity() == Severity.NOTICE && finding.isSilent());
         } while (cluster.agentsStep(_ -> true));
-        assertThat(observation()).isEqualTo("UP");
+        assertThat(observation()).isEqualTo("UNCHECKED");
     }
 
     @Test
@@ -175,7 +176,7 @@ class ClusterStatusTest {
         restart();
         cluster.advanceWithoutAgents(Duration.ofSeconds(61));
         assertThat(onlyFinding().severity()).isEqualTo(Severity.CRITICAL);
-        assertThat(observation()).isEqualTo("DOWN service_down");
+        assertThat(observation()).isEqualTo("FAILING service_down");
     }
 
     @Test
@@ -185,7 +186,7 @@ class ClusterStatusTest {
         cluster.advanceWithoutAgents(Duration.ofSeconds(1));
         cluster.report(desired().getId(), TaskState.FAILED);
         assertThat(findings().getFirst().severity()).isEqualTo(Severity.CRITICAL);
-        assertThat(observation()).isEqualTo("DOWN task_failed");
+        assertThat(observation()).isEqualTo("FAILING task_failed");
     }
 
     @Test
@@ -213,7 +214,7 @@ class ClusterStatusTest {
         cluster.advance(Duration.ofMinutes(1));
         cluster.setNodeState("ash", NodeStatus.State.DOWN);
         cluster.advanceWithoutAgents(Duration.ofSeconds(10));
-        assertThat(observation()).isEqualTo("DOWN node_unavailable");
+        assertThat(observation()).isEqualTo("FAILING node_unavailable");
     }
 
     @Test

@@ -19,7 +19,6 @@ import io.skep.control.network.proxy.RouteProbes;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
-import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Doubt;
 import io.skep.wire.BackendFailure.Source;
@@ -209,9 +208,9 @@ class ProxyOutageTest {
         report(listening("", 22));
         cluster.advance(STARTED);
         assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
-        assertThat(AppObservations.of(cluster.state(), cluster.world.now()).values())
-                .extracting(AvailabilitySpan::getState)
-                .containsExactly(AvailabilitySpan.State.DOWN);
+        assertThat(ObservedApp.all(cluster.state(), cluster.world.now()).values())
+                .extracting(app -> app.signal().seen())
+                .containsExactly(AppState.FAILING);
     }
 
     @Test
@@ -326,9 +325,9 @@ class ProxyOutageTest {
         probeGets("oak", "elm", 500, Doubt.NEVER_PASSED);
         assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.NOTICE);
         assertThat(why()).anyMatch(text -> text.contains("its start page responds with 500"));
-        assertThat(AppObservations.of(cluster.state(), cluster.world.now()).values())
-                .extracting(AvailabilitySpan::getState)
-                .containsExactly(AvailabilitySpan.State.UP);
+        assertThat(ObservedApp.all(cluster.state(), cluster.world.now()).values())
+                .extracting(app -> app.signal().seen())
+                .containsExactly(AppState.UNCHECKED);
 
         probeFails("oak", "elm", Doubt.NEVER_PASSED);
         assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);

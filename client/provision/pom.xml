@@ -34,6 +34,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>compose</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>config</artifactId>
     </dependency>
     <dependency>

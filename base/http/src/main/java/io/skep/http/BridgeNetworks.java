@@ -63,22 +63,6 @@ public final class BridgeNetworks {
         }
     }
 
-    /**
-     * Creates local networks with the subnets of Docker's, so that the bridges of a node that joins a cluster get
-     * others.
-     */
-    public static void reserveSubnets(ApiClient engine, DockerSnapshot docker) throws IOException {
-        for (JsonView network : docker.localNetworks()) {
-            if (network.text("Driver").equals("bridge") && !PREDEFINED.contains(network.text("Name"))) {
-                try {
-                    engine.post("/networks/create", request(network));
-                } catch (ApiStatusException _) {
-                    // It exists. Or else the step that needs it creates it, and reports the error.
-                }
-            }
-        }
-    }
-
     /** A subnet from the cluster's default pool may be that of a LAN, which a bridge's route would cut off. */
     private static boolean hasChosenSubnet(JsonView network) {
         return network.at("Labels").has(SkepLabel.ADOPTED.key())

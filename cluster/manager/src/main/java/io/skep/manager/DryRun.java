@@ -2,34 +2,12 @@ package io.skep.manager;
 
 import io.skep.control.network.exposure.ExposureDiff;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
-import java.time.Instant;
 import java.util.List;
 
 /** Runs commands on a private copy of the state, each seeing the effects of the earlier ones. Not thread-safe. */
 public interface DryRun {
-    /** Returns a dry run on a cluster that has just been created, and exists only in memory. */
-    static DryRun ofNewCluster(Instant now) {
-        Command.Builder init = Command.newBuilder();
-        // Generating the tokens would need a root certificate.
-        init.getInitClusterBuilder()
-                .getClusterBuilder()
-                .setId("cluster")
-                .getRootCaBuilder()
-                .getJoinTokensBuilder()
-                .setWorker("none")
-                .setManager("none");
-        init.getInitClusterBuilder()
-                .getNodeBuilder()
-                .setId("manager")
-                .getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT);
-        DryRun dryRun = new TransactionDryRun(ClusterState.empty(), List::of, now);
-        var _ = dryRun.execute(init.build());
-        return dryRun;
-    }
 
     ClusterState state();
 

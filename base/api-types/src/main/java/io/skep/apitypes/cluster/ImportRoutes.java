@@ -4,8 +4,8 @@ import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 
 /**
- * Imports. {@code skep cluster adopt --keep-compose} gives Docker's objects to a node's engine with these endpoints, so
- * that they keep their IDs.
+ * Imports. {@code skep cluster adopt} gives Docker's objects to a node's engine with these endpoints, so that they keep
+ * their IDs.
  */
 public final class ImportRoutes {
     /**

@@ -579,8 +579,6 @@ public enum FindingCode {
     ADOPTION_PROJECT_DIFFERS(Category.ADOPTION),
     /** Why a Compose project cannot be adopted. */
     ADOPTION_PROJECT_UNSUPPORTED(Category.ADOPTION),
-    /** What carries over of a plain container. */
-    ADOPTION_CONTAINER_CARRIED_OVER(Category.ADOPTION),
     /** How a plain container differs afterwards. */
     ADOPTION_CONTAINER_DIFFERS(Category.ADOPTION),
     /** Why a plain container cannot be adopted. */

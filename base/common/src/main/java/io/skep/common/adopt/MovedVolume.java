@@ -15,11 +15,11 @@ public record MovedVolume(String source, String target, Map<String, String> labe
         labels = Map.copyOf(labels);
     }
 
-    static MovedVolume read(JsonView json) {
+    public static MovedVolume read(JsonView json) {
         return new MovedVolume(json.text("Source"), json.text("Target"), json.texts("Labels"));
     }
 
-    Map<String, Object> json() {
+    public Map<String, Object> json() {
         return Map.of("Source", source, "Target", target, "Labels", labels);
     }
 }

@@ -14,8 +14,6 @@ import io.skep.provision.adopt.AdoptionInventory;
 import io.skep.provision.adopt.AdoptionUndo;
 import io.skep.provision.adopt.ComposeHost;
 import io.skep.provision.adopt.ComposeHostsAdoption;
-import io.skep.provision.adopt.ContainerAdopter;
-import io.skep.provision.adopt.KeptComposeAdopter;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.inventory.Inventory;
@@ -30,7 +28,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -44,11 +41,12 @@ import picocli.CommandLine.Parameters;
         name = "adopt",
         description = {
             "Take over a running Docker swarm, or hosts with Docker Compose projects.",
-            "It prints a plan first. A Compose host's apps restart once, with their data and images.",
+            "It prints a plan first. On a Compose host, only the engine changes: the apps restart once, and stay with Docker Compose.",
             "In a swarm, the managers get Skep one at a time; workers keep Docker, and their containers keep running.",
             "Run it again to finish an interrupted run."
         },
-        footer = {"skep cluster adopt --keep-compose", "skep cluster adopt oak elm ash --dry-run"},
+        footer = {"skep cluster adopt", "skep cluster adopt --project shop", "skep cluster adopt oak elm ash --dry-run"
+        },
         mixinStandardHelpOptions = true)
 final class ClusterAdoptCommand implements Callable<Integer> {
     private static final String UNLOCK_VARIABLE = "SKEP_UNLOCK_KEY";
@@ -70,8 +68,7 @@ final class ClusterAdoptCommand implements Callable<Integer> {
     @Option(
             names = "--project",
             paramLabel = "NAME",
-            description =
-                    "Turn only this Compose project of a Skep node into a stack (default HOST: the node that has it)")
+            description = "Turn this Compose project of a Skep node into a stack (default HOST: the node that has it)")
     private @Nullable String project;
 
     @Option(names = "--dry-run", description = "Print the plan, and stop")
@@ -85,8 +82,7 @@ final class ClusterAdoptCommand implements Callable<Integer> {
 
     @Option(
             names = "--keep-compose",
-            description =
-                    "Replace only the engine: the projects stay with Docker Compose, and their containers keep their names, logs and addresses")
+            description = "Leave the projects to Docker Compose (the default on a Compose host)")
     private boolean keepCompose;
 
     @Option(
@@ -334,9 +330,6 @@ final class ClusterAdoptCommand implements Callable<Integer> {
                     planOptions
                             .provisioner(terminal, options.file(), inventory, hosts, progress)
                             .admission(),
-                    keepsCompose(pending)
-                            ? List.of(new KeptComposeAdopter())
-                            : List.of(new ContainerAdopter(), new ProjectAdopter(terminal)),
                     new AdoptionCaller(terminal, options, planOptions, connector, progress, confirmed),
                     report,
                     new ComposeHostsAdoption.Choices(dryRun, allowNewerDocker, timeout));
@@ -346,17 +339,6 @@ final class ClusterAdoptCommand implements Callable<Integer> {
                 adoption.run(ClusterPlanOptions.supply(terminal, packages, options.file(), progress));
             }
         }
-    }
-
-    /** An interrupted run continues as it began. */
-    private boolean keepsCompose(List<ComposeHost> hosts) throws IOException {
-        Optional<Boolean> begun =
-                hosts.stream().flatMap(host -> host.keepsCompose().stream()).findFirst();
-        if (keepCompose && !undo && !begun.orElse(true)) {
-            throw new IOException(
-                    "an interrupted run has begun to turn the projects into stacks; finish it without --keep-compose, or add --undo");
-        }
-        return begun.orElse(keepCompose);
     }
 
     private String unlockKey() throws IOException {

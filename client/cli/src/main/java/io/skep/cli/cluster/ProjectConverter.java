@@ -5,6 +5,7 @@ import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.leave.LeaveTarget;
 import io.skep.common.Signals;
+import io.skep.compose.deploy.DockerLogins;
 import io.skep.provision.adopt.AdoptionHosts;
 import io.skep.provision.adopt.ProjectConversion;
 import io.skep.provision.apply.ClusterHosts;
@@ -62,7 +63,8 @@ record ProjectConverter(CommandContext terminal, ClusterOptions options, FormatO
                                 hosts,
                                 observed,
                                 connector),
-                        ProjectAdopter.withinNode(terminal),
+                        new DockerLogins(terminal.environment()),
+                        terminal.clock(),
                         report,
                         timeout);
                 if (undo) {

@@ -13,21 +13,14 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /** Pins services to the images that their containers ran, whatever the tags point to now. It asks no registry. */
-public final class AdoptedImages {
+final class AdoptedImages {
     private static final String IMAGE_ID = "(sha256:)?[0-9a-f]{12,64}";
     private static final int SHORT_ID_LENGTH = 12;
 
     private final ApiClient engine;
-    private final Map<String, String> ids;
 
-    /**
-     * Looks up images on the adopted node.
-     *
-     * @param ids the images' IDs there, by their IDs in Docker
-     */
-    public AdoptedImages(ApiClient engine, Map<String, String> ids) {
+    AdoptedImages(ApiClient engine) {
         this.engine = engine;
-        this.ids = ids;
     }
 
     /** Returns the name under which a service's image was started. An image ID gets a name. */
@@ -55,7 +48,7 @@ public final class AdoptedImages {
 
     /** Returns a name with a digest, which the node resolves to the service's image. */
     ServiceImage pin(AdoptedStack.Service service, String name) throws IOException {
-        JsonView image = engine.get("/images/" + ids.getOrDefault(service.imageId(), service.imageId()) + "/json");
+        JsonView image = engine.get("/images/" + service.imageId() + "/json");
         List<Map<String, String>> platforms = service.nativeImage()
                 ? List.of(ImagePlatforms.of(image.text("Os"), image.text("Architecture")))
                 : List.of();

@@ -25,16 +25,16 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
-/** Finds what a cluster would reject in the stacks of a host, or could not place there. */
-final class AdoptedStackCheck {
+/** Finds what a cluster would reject in the stacks of a node's projects, or could not place there. */
+public final class AdoptedStackCheck {
     private static final long NANO_CPUS_PER_CPU = 1_000_000_000;
 
     private final DockerSnapshot docker;
-    private final @Nullable StackApi manager;
+    private final StackApi manager;
     private final Consumer<Finding> findings;
     private final List<VolumeDetails> clusterVolumes;
     private final Map<String, JsonView> networks = new TreeMap<>();
@@ -44,23 +44,33 @@ final class AdoptedStackCheck {
     private long reservedBytes;
     private long reservedNanoCpus;
 
-    AdoptedStackCheck(DockerSnapshot docker, @Nullable StackApi manager, Consumer<Finding> findings)
-            throws IOException {
+    private AdoptedStackCheck(DockerSnapshot docker, StackApi manager, Consumer<Finding> findings) throws IOException {
         this.docker = docker;
         this.manager = manager;
         this.findings = findings;
-        this.clusterVolumes = manager == null ? List.of() : StackAdoption.volumes(manager);
+        this.clusterVolumes = StackAdoption.volumes(manager);
     }
 
-    void add(AdoptedStack stack, StackModel model, ProjectReport report) throws IOException {
-        if (manager != null && !namesAreFree(manager, stack, report)) {
+    /** Returns the blockers. Changes nothing. */
+    public static List<Finding> run(DockerSnapshot docker, List<AdoptedStack> stacks, StackApi manager)
+            throws IOException {
+        List<Finding> findings = new ArrayList<>();
+        AdoptedStackCheck check = new AdoptedStackCheck(docker, manager, findings::add);
+        for (AdoptedStack stack : stacks) {
+            check.add(stack, stack.model(nodeId(docker), _ -> false, Set.of()));
+        }
+        check.finish();
+        return findings;
+    }
+
+    private void add(AdoptedStack stack, StackModel model) throws IOException {
+        if (!namesAreFree(stack)) {
             return;
         }
         for (StackModel.Network network : model.networks()) {
-            if (manager == null
-                    || !manager.find("/networks/" + ApiRequest.encode(network.name()) + "?scope=swarm")
-                            .text("Name")
-                            .equals(network.name())) {
+            if (!manager.find("/networks/" + ApiRequest.encode(network.name()) + "?scope=swarm")
+                    .text("Name")
+                    .equals(network.name())) {
                 networks.put(
                         network.name(),
                         new JsonView(
@@ -83,10 +93,8 @@ final class AdoptedStackCheck {
             // Fixed addresses are checked with the networks, whose stand-ins here have no subnets.
             Map<String, String> labels = spec.texts("Labels");
             labels.remove(SkepLabel.ADDRESSES.key());
-            if (!nodeId(docker).isEmpty()) {
-                // The leader refuses the real name until the project's containers have stopped.
-                labels.put(StackLabels.NAMESPACE, stack.name() + "-planned");
-            }
+            // The leader refuses the real name until the project's containers have stopped.
+            labels.put(StackLabels.NAMESPACE, stack.name() + "-planned");
             services.add(new StackCheckRequest.Service(
                     "",
                     new JsonView(SpecEdits.with(
@@ -99,9 +107,9 @@ final class AdoptedStackCheck {
         }
     }
 
-    private boolean namesAreFree(StackApi api, AdoptedStack stack, ProjectReport report) throws IOException {
-        if (new StackRemoval(api, InstantSource.system(), _ -> {}).exists(stack.name())) {
-            report.blocker("the cluster already has a stack " + stack.name()
+    private boolean namesAreFree(AdoptedStack stack) throws IOException {
+        if (new StackRemoval(manager, InstantSource.system(), _ -> {}).exists(stack.name())) {
+            block("the cluster already has a stack " + stack.name()
                     + "; remove that, or run this project under another name");
             return false;
         }
@@ -111,7 +119,7 @@ final class AdoptedStackCheck {
             }
             if (stack.volumes().contains(volume.name())
                     || (!volume.hostPath().isEmpty() && stack.name().equals(volume.stack()))) {
-                report.blocker(
+                block(
                         "the cluster already has a volume " + volume.name()
                                 + ", which the project would get instead of its own data; rename or remove that with skep volume");
             }
@@ -119,7 +127,6 @@ final class AdoptedStackCheck {
         return true;
     }
 
-    /** Returns the node of an engine whose projects are converted in place; empty for a Compose host's Docker. */
     static String nodeId(DockerSnapshot docker) {
         return docker.info().text("Swarm", "NodeID");
     }
@@ -127,8 +134,7 @@ final class AdoptedStackCheck {
     /** Returns whether the cluster's data of that name is what the project's containers mount. */
     private boolean isOwnData(VolumeDetails volume) {
         String node = nodeId(docker);
-        if (node.isEmpty()
-                || (volume.hostPath().isEmpty() && !docker.volume(volume.name()).has())) {
+        if (volume.hostPath().isEmpty() && !docker.volume(volume.name()).has()) {
             return false;
         }
         return volume.ownerId().isEmpty()
@@ -139,8 +145,8 @@ final class AdoptedStackCheck {
                 : volume.ownerId().equals(node);
     }
 
-    /** Runs the checks that concern all stacks together, and returns the request for their dry run. */
-    StackCheckRequest finish() throws IOException {
+    /** Runs the checks that concern all stacks together. */
+    private void finish() throws IOException {
         if (reservedBytes > docker.info().number("MemTotal")
                 || reservedNanoCpus > docker.info().number("NCPU") * NANO_CPUS_PER_CPU) {
             block(
@@ -148,18 +154,12 @@ final class AdoptedStackCheck {
         }
         StackCheckRequest request =
                 new StackCheckRequest(List.of(), List.copyOf(networks.values()), secrets, configs, services, List.of());
-        if (manager == null || services.isEmpty()) {
-            return request;
-        }
-        if (!manager.features().allDeployments()) {
-            block("adopting Compose projects needs feature level 7 on all managers; upgrade Skep on them");
-        } else {
+        if (!services.isEmpty()) {
             manager.call(StackRoutes.CHECK.at().withBody(request))
                     .errors()
                     .forEach(error ->
                             block("the cluster rejects " + error.kind() + " " + error.name() + ": " + error.message()));
         }
-        return request;
     }
 
     private void block(String text) {

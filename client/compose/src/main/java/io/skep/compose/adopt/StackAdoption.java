@@ -50,13 +50,7 @@ public final class StackAdoption {
      *
      * @param timeout how long the containers may take to start
      */
-    public record Site(
-            String nodeId,
-            ApiClient engine,
-            AdoptedImages images,
-            RegistryLogins logins,
-            Duration timeout,
-            InstantSource clock) {}
+    public record Site(String nodeId, ApiClient engine, RegistryLogins logins, Duration timeout, InstantSource clock) {}
 
     private final StackApi api;
     private final AdoptedStack stack;
@@ -145,7 +139,7 @@ public final class StackAdoption {
             String name = service.image().isEmpty()
                     ? StackBuilds.tag(api.call(RegistryRoutes.STATUS.at()), service)
                     : ServiceImage.familiar(service.image());
-            images.put(service.name(), site.images().pin(stack.service(service.name()), name));
+            images.put(service.name(), new AdoptedImages(site.engine()).pin(stack.service(service.name()), name));
         }
         return new StackPlanner(
                         api,

@@ -283,13 +283,12 @@ class ProjectAdoptionPlanTest {
     }
 
     private ProjectAdoptionPlan plan() throws IOException {
-        return ProjectAdoptionPlan.of(DockerSnapshot.parse(snapshot.getBytes(UTF_8)), this::run, null);
+        return ProjectAdoptionPlan.of(DockerSnapshot.parse(snapshot.getBytes(UTF_8)), this::run);
     }
 
     private String run(String script, Map<String, String> variables) throws IOException {
         ProcessBuilder shell = new ProcessBuilder("sh", "-euc", script);
-        variables.forEach(
-                (name, value) -> shell.environment().put(name, value.replace("/etc/docker", root.toString())));
+        variables.forEach((name, value) -> shell.environment().put(name, value.replace("/etc/skep", root.toString())));
         Process process = shell.start();
         String output = new String(process.getInputStream().readAllBytes(), ISO_8859_1);
         assertThat(process.onExit().join().exitValue()).isZero();

@@ -9,9 +9,8 @@ import io.skep.http.DockerSnapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 
-/** Finds the addresses and ports of a Compose host that work differently after its adoption. */
+/** Finds the addresses and ports of a project that work differently in its stack. */
 final class AddressFindings {
     private static final Set<String> ALL_ADDRESSES = Set.of("", "0.0.0.0", "::");
 
@@ -22,18 +21,13 @@ final class AddressFindings {
         this.docker = docker;
     }
 
-    /** @param services those of the cluster that the host joins */
-    static List<Finding> of(DockerSnapshot docker, List<NetworkMapping.Step> steps, List<JsonView> services) {
+    static List<Finding> of(DockerSnapshot docker, List<NetworkMapping.Step> steps) {
         AddressFindings found = new AddressFindings(docker);
         found.hostAccess(steps);
         steps.forEach(found::network);
         for (JsonView container : docker.containers()) {
             found.dynamicAddresses(container);
-            if (DockerSnapshot.project(container).isEmpty()) {
-                services.forEach(service -> found.portConflicts(container, service));
-            } else {
-                found.servicePorts(container);
-            }
+            found.servicePorts(container);
         }
         return found.findings.stream().distinct().toList();
     }
@@ -139,23 +133,6 @@ final class AddressFindings {
 
     private static boolean isOnAllAddresses(JsonView binding) {
         return ALL_ADDRESSES.contains(binding.text("HostIp"));
-    }
-
-    private void portConflicts(JsonView container, JsonView service) {
-        Set<String> published = service.list("Endpoint", "Ports").stream()
-                .filter(port -> !port.text("PublishMode").equals("host"))
-                .map(port -> port.number("PublishedPort") + "/" + port.text("Protocol"))
-                .collect(Collectors.toSet());
-        container
-                .members("NetworkSettings", "Ports")
-                .forEach((port, bound) -> bound.list().stream()
-                        .map(binding -> binding.text("HostPort") + port.substring(port.indexOf('/')))
-                        .filter(published::contains)
-                        .forEach(taken -> findings.add(AdoptionFindings.blocker(
-                                FindingCode.ADOPTION_CONTAINER_UNSUPPORTED,
-                                "container " + DockerSnapshot.name(container) + " has port " + taken
-                                        + ", which service " + service.text("Spec", "Name")
-                                        + " publishes on every node; change one of the two"))));
     }
 
     private void warn(JsonView container, String text) {

@@ -6,7 +6,6 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.registry.RegistryOverview;
 import io.skep.apitypes.registry.RegistryRoutes;
-import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.DockerSnapshot;
 import io.skep.provision.apply.NodeAdmission;
@@ -42,7 +41,7 @@ final class AdoptionReview {
 
     private final AdoptionInventory inventory;
     private final NodeAdmission admission;
-    private final List<WorkloadAdopter> adopters;
+
     private final ProvisionProgress progress;
     private final ComposeHostsAdoption.Choices choices;
     private final Map<ComposeHost, ComposeHostPlan> plans = new LinkedHashMap<>();
@@ -50,13 +49,12 @@ final class AdoptionReview {
     AdoptionReview(
             AdoptionInventory inventory,
             NodeAdmission admission,
-            List<WorkloadAdopter> adopters,
             ProvisionProgress progress,
             ComposeHostsAdoption.Choices choices) {
         this.choices = choices;
         this.inventory = inventory;
         this.admission = admission;
-        this.adopters = adopters;
+
         this.progress = progress;
     }
 
@@ -72,22 +70,17 @@ final class AdoptionReview {
         for (ComposeHost host : hosts) {
             progress.status(host.name(), "checking");
             HostPlan node = NodeAdmission.of(cluster, inventory.entryOf(host));
-            ComposeHostPlan plan = ComposeHostPlan.make(host, adopters, admission.manager());
+            ComposeHostPlan plan = ComposeHostPlan.make(host, admission.manager());
             List<Finding> findings = new ArrayList<>(plan.findings());
             SkepPackage file = packages.choose(node.facts());
             if (file == null) {
                 findings.add(blocker("there is no Skep package for "
                         + node.facts().machine().architecture() + "; name one from a release with --package"));
             } else if (file.glibcProblem(node.facts().machine().glibc()) == null) {
-                host.check(file, plan.request(admission.cluster() != null))
-                        .forEach(finding -> findings.add(withOverride(finding, plan.docker())));
+                host.check(file, plan.request()).forEach(finding -> findings.add(withOverride(finding, plan.docker())));
             }
             checkSettings(node.host(), Objects.requireNonNull(dockers.get(node.host())), findings);
             checkPorts(node, AppCheck.probes(host, plan.docker(), node.address()), findings);
-            if (!plan.keepsCompose()) {
-                plans.forEach(
-                        (other, earlier) -> findings.addAll(conflicts(plan.docker(), other.name(), earlier.docker())));
-            }
             plans.put(host, plan);
             print(host, findings);
             all.addAll(findings);
@@ -105,7 +98,7 @@ final class AdoptionReview {
 
     /** Plans a host again, because it may have changed while its images were copied, and prints what is new. */
     ComposeHostPlan renew(ComposeHost host) throws IOException {
-        ComposeHostPlan plan = ComposeHostPlan.make(host, adopters, admission.manager());
+        ComposeHostPlan plan = ComposeHostPlan.make(host, admission.manager());
         print(
                 host,
                 plan.findings().stream()
@@ -199,48 +192,6 @@ final class AdoptionReview {
                         FindingCode.ADOPTION_NETWORK_UNSUPPORTED,
                         probe.container() + " has port " + port + ", which the cluster's " + server
                                 + " uses on every node; turn one of them off, or change its port"))));
-    }
-
-    /** Compares two hosts that are adopted together, neither of which the cluster knows yet. */
-    static List<Finding> conflicts(DockerSnapshot docker, String otherName, DockerSnapshot other) {
-        String fix = "; change one of them, or adopt the hosts as separate clusters";
-        List<Finding> findings = new ArrayList<>();
-        for (String project : docker.projects().keySet()) {
-            if (other.projects().containsKey(project)) {
-                findings.add(AdoptionFindings.ofProject(
-                        project,
-                        AdoptionFindings.blocker(
-                                FindingCode.ADOPTION_PROJECT_UNSUPPORTED,
-                                otherName + " has a project of the same name, but a cluster has one stack for each name"
-                                        + fix)));
-            }
-        }
-        for (JsonView own : docker.containers()) {
-            for (JsonView rival : other.containers()) {
-                if (DockerSnapshot.project(own).isEmpty()
-                        && DockerSnapshot.project(rival).isEmpty()) {
-                    continue;
-                }
-                ports(own).stream()
-                        .filter(ports(rival)::contains)
-                        .forEach(port -> findings.add(AdoptionFindings.blocker(
-                                FindingCode.ADOPTION_NETWORK_UNSUPPORTED,
-                                DockerSnapshot.name(own) + " publishes " + port + " like " + DockerSnapshot.name(rival)
-                                        + " on " + otherName + ", but a stack's port is open on every node" + fix)));
-            }
-        }
-        return findings;
-    }
-
-    /** Returns the ports that a container publishes on all addresses, such as {@code 80/tcp}. */
-    static List<String> ports(JsonView container) {
-        return container.members("HostConfig", "PortBindings").entrySet().stream()
-                .flatMap(port -> port.getValue().list().stream()
-                        .filter(binding -> binding.text("HostIp").matches("|0\\.0\\.0\\.0|::")
-                                && binding.text("HostPort").matches("[1-9]\\d*"))
-                        .map(binding -> port.getKey().replaceFirst("^\\d+", binding.text("HostPort"))))
-                .distinct()
-                .toList();
     }
 
     private List<Finding> checkCluster(ClusterPlan plan) {

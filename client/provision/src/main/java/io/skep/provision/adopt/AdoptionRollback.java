@@ -2,13 +2,16 @@ package io.skep.provision.adopt;
 
 import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
+import io.skep.http.ApiClient;
 import io.skep.provision.adopt.ComposeJournal.Phase;
 import io.skep.provision.apply.HostTasks;
 import io.skep.provision.apply.ManagerApi;
 import io.skep.provision.apply.NodeAdmission;
 import io.skep.provision.apply.ProvisionProgress;
 import io.skep.provision.plan.ClusterNode;
+import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,14 +22,13 @@ import java.util.stream.Collectors;
 final class AdoptionRollback {
 
     private final NodeAdmission admission;
-    private final List<WorkloadAdopter> adopters;
+
     private final ProvisionProgress progress;
     private final Duration timeout;
 
-    AdoptionRollback(
-            NodeAdmission admission, List<WorkloadAdopter> adopters, ProvisionProgress progress, Duration timeout) {
+    AdoptionRollback(NodeAdmission admission, ProvisionProgress progress, Duration timeout) {
         this.admission = admission;
-        this.adopters = adopters;
+
         this.progress = progress;
         this.timeout = timeout;
     }
@@ -68,6 +70,20 @@ final class AdoptionRollback {
         return moved ? "an app has run with its data on another node" : "";
     }
 
+    /** Returns why the host itself refuses an undo, as after an update of an image, or an empty string. */
+    String refusal(ComposeHost host) throws IOException {
+        try {
+            if (host.wasConverted()) {
+                host.step("compose-check-undo", Map.of()).forEach(progress::finding);
+            }
+            return "";
+        } catch (RootShell.ConnectionLostException | InterruptedIOException e) {
+            throw e;
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
     void run(ComposeHost host) throws IOException {
         ComposeJournal journal = host.journal();
         if (journal.phase() == Phase.NONE || journal.phase() == Phase.INSTALLING) {
@@ -82,17 +98,17 @@ final class AdoptionRollback {
         if (ticket.joins()) {
             try {
                 // Otherwise the managers would replace the tasks on other nodes while Docker starts its containers.
-                removeWorkloads(journal);
+                removeStacks(journal);
             } catch (IOException _) {
                 // The apps must return even without a manager. The second attempt reports the failure.
             }
         }
         host.step("compose-undo", Map.of()).forEach(progress::finding);
         if (ticket.joins()) {
-            progress.status(host.name(), "removing its node and stacks from the cluster");
+            progress.status(host.name(), "removing its node from the cluster");
             admission.removeNode(ticket);
             HostTasks.await(timeout, () -> {
-                removeWorkloads(journal);
+                removeStacks(journal);
                 return "";
             });
         }
@@ -107,9 +123,12 @@ final class AdoptionRollback {
         }
     }
 
-    private void removeWorkloads(ComposeJournal journal) throws IOException {
-        for (WorkloadAdopter adopter : adopters.reversed()) {
-            adopter.remove(admission.managerFor(journal.ticket()).api(), journal.docker(), journal.saved(adopter));
+    private void removeStacks(ComposeJournal journal) throws IOException {
+        ConvertedStacks stacks = journal.stacks();
+        if (stacks != null) {
+            ApiClient manager = admission.managerFor(journal.ticket()).api();
+            stacks.remove(manager);
+            ConvertedNetworks.remove(manager, journal.docker());
         }
     }
 

@@ -36,7 +36,7 @@ final class AppCheck {
     private final Map<String, Long> firstSeenNanos = new HashMap<>();
     private final Set<String> refreshed = new HashSet<>();
 
-    /** Creates a check. {@code successors} is as {@link WorkloadAdopter#successor}. */
+    /** Creates a check. {@code successors} finds the replacement of a container among those that run. */
     AppCheck(
             ComposeHost host,
             ComposeJournal before,

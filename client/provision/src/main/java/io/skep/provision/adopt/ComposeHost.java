@@ -3,7 +3,6 @@ package io.skep.provision.adopt;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.common.adopt.AdoptionStage;
-import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
 import io.skep.provision.adopt.ComposeJournal.Phase;
@@ -25,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A host whose Docker is, or was until its adoption, in no swarm: its records and the steps of {@code skepd adopt}. */
@@ -122,14 +120,14 @@ public final class ComposeHost implements AutoCloseable {
                 && (stage == AdoptionStage.CONVERTING || stage == AdoptionStage.CONVERTED);
     }
 
-    /** Returns whether an interrupted run keeps Compose; nothing if none has begun to replace Docker. */
-    public Optional<Boolean> keepsCompose() {
-        return wasInterrupted() || isUndoing() ? Optional.of(journal.keepsCompose()) : Optional.empty();
-    }
-
     /** Asks the host whether the stop of Docker's containers has begun. */
     boolean hasLeftDocker() throws IOException {
         return readStage().compareTo(AdoptionStage.CONVERTING) >= 0;
+    }
+
+    /** Returns whether Skep had replaced Docker when this run began. */
+    boolean wasConverted() {
+        return stage == AdoptionStage.CONVERTED;
     }
 
     private AdoptionStage readStage() throws IOException {
@@ -206,24 +204,10 @@ public final class ComposeHost implements AutoCloseable {
 
     /** Runs a step, which may replace the engine behind the socket. */
     List<Finding> step(String step, Map<String, ?> request) throws IOException {
-        return AdoptionFindings.decode(output(step, request));
-    }
-
-    /** Returns the header {@code X-Registry-Auth} of each registry. */
-    Map<String, String> logins() throws IOException {
-        String line = output("compose-logins", Map.of())
-                .lines()
-                .filter(each -> each.startsWith("{"))
-                .findFirst()
-                .orElse("{}");
-        return JsonView.read(line.getBytes(StandardCharsets.UTF_8)).texts();
-    }
-
-    private String output(String step, Map<String, ?> request) throws IOException {
         closeApis();
-        return run(
+        return AdoptionFindings.decode(run(
                 "printf %s \"$REQUEST\" | skepd adopt \"$STEP\" 9>&-\n",
-                Map.of("STEP", step, "REQUEST", JsonText.compact(request)), "");
+                Map.of("STEP", step, "REQUEST", JsonText.compact(request)), ""));
     }
 
     /** Returns the address from which the host sees the ssh connection, or an empty string. */

@@ -10,72 +10,38 @@ import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The plan for the workloads of one Compose host.
- *
- * @param saved {@link WorkloadAdopter.Plan#saved}, by the adopter's name
- */
-record ComposeHostPlan(DockerSnapshot docker, List<Finding> findings, Map<String, Object> saved) {
+/** The plan for the containers of one Compose host. */
+record ComposeHostPlan(DockerSnapshot docker, List<Finding> findings) {
     /** From the stop of the last container to the start of the first, on a small server. */
     private static final int SWITCH_SECONDS = 20;
 
     private static final int DEFAULT_STOP_SECONDS = 10;
 
     /** Plans what Docker runs now. {@code manager} is null if there is no cluster yet. */
-    static ComposeHostPlan make(ComposeHost host, List<WorkloadAdopter> adopters, @Nullable ApiClient manager)
-            throws IOException {
+    static ComposeHostPlan make(ComposeHost host, @Nullable ApiClient manager) throws IOException {
         DockerSnapshot docker = DockerSnapshot.query(host.docker().api());
-        var source = new WorkloadAdopter.Source(
-                host.name(), host.shell(), docker, host.docker().api(), manager);
-        List<Finding> findings = new ArrayList<>();
-        Map<String, Object> saved = new LinkedHashMap<>();
-        for (WorkloadAdopter adopter : adopters) {
-            WorkloadAdopter.Plan plan = adopter.plan(source);
-            findings.addAll(plan.findings());
-            saved.put(adopter.name(), plan.saved());
-        }
+        List<Finding> findings = new ArrayList<>(KeptProjects.review(host.shell(), docker, manager));
         findings.addAll(OwnerToolReview.findings(
-                docker,
-                host.shell().run(OwnerToolReview.SCRIPT, Map.of(), Duration.ofMinutes(1)),
-                saved.containsKey(KeptComposeAdopter.NAME)));
+                docker, host.shell().run(OwnerToolReview.SCRIPT, Map.of(), Duration.ofMinutes(1))));
         findings.add(
                 AdoptionFindings.note(
                         FindingCode.ADOPTION_HOST_DIFFERS,
                         "the cluster listens on TCP ports 2376, 2377 and 7946, and UDP ports 4789 and 7946; the host's firewall keeps its rules, also those in DOCKER-USER"));
         findings.addAll(downtime(docker));
         findings.addAll(tunnels(docker, host.clientAddress()));
-        return new ComposeHostPlan(docker, findings, saved);
-    }
-
-    boolean keepsCompose() {
-        return saved.containsKey(KeptComposeAdopter.NAME);
+        return new ComposeHostPlan(docker, findings);
     }
 
     /** Returns the input of the host's steps. */
-    Map<String, Object> request(boolean sharesCluster) {
-        List<JsonView> parts = saved.values().stream().map(JsonView::new).toList();
-        List<AdoptionRequest> requests = parts.stream()
-                .map(part -> AdoptionRequest.read(part.at("Request")))
-                .toList();
-        Map<String, String> imageNames = new TreeMap<>();
-        requests.forEach(request -> imageNames.putAll(request.imageNames()));
-        List<String> containers = docker.containers().stream()
-                .map(container -> container.text("Id"))
-                .toList();
-        var volumes =
-                requests.stream().flatMap(request -> request.volumes().stream()).toList();
-        Map<String, Object> merged = new LinkedHashMap<>(
-                new AdoptionRequest(containers, volumes, imageNames, sharesCluster, keepsCompose()).json());
-        parts.stream()
-                .filter(part -> part.has("StackCheck"))
-                .forEach(part -> merged.put("StackCheck", part.fields("StackCheck")));
-        return merged;
+    Map<String, Object> request() {
+        return new AdoptionRequest(docker.containers().stream()
+                        .map(container -> container.text("Id"))
+                        .toList())
+                .json();
     }
 
     /** No app starts before the slowest container of the host has stopped. */

@@ -1,8 +1,6 @@
 package io.skep.provision.adopt;
 
-import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
-import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.provision.adopt.ComposeJournal.Phase;
@@ -12,11 +10,9 @@ import io.skep.provision.apply.ProvisionProgress;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterPlan;
-import io.skep.provision.plan.HostStep;
 import io.skep.provision.release.PackageSupply;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -44,7 +40,7 @@ public final class ComposeHostsAdoption {
     private final AdoptionInventory inventory;
     private final boolean dryRun;
     private final NodeAdmission admission;
-    private final List<WorkloadAdopter> adopters;
+
     private final Caller caller;
     private final ProvisionProgress progress;
     private final Duration timeout;
@@ -54,19 +50,18 @@ public final class ComposeHostsAdoption {
     public ComposeHostsAdoption(
             AdoptionInventory inventory,
             NodeAdmission admission,
-            List<WorkloadAdopter> adopters,
             Caller caller,
             ProvisionProgress progress,
             Choices choices) {
         this.dryRun = choices.dryRun();
         this.inventory = inventory;
         this.admission = admission;
-        this.adopters = adopters;
+
         this.caller = caller;
         this.progress = progress;
         this.timeout = choices.timeout();
-        this.review = new AdoptionReview(inventory, admission, adopters, progress, choices);
-        this.rollback = new AdoptionRollback(admission, adopters, progress, timeout);
+        this.review = new AdoptionReview(inventory, admission, progress, choices);
+        this.rollback = new AdoptionRollback(admission, progress, timeout);
     }
 
     /** Prints the plan and, unless this is a dry run, carries it out. */
@@ -88,6 +83,8 @@ public final class ComposeHostsAdoption {
                 progress.note("Nothing blocks the adoption. Nothing was changed.");
                 return;
             }
+            progress.note(
+                    "The projects stay with Docker Compose. Afterwards, skep cluster adopt --project NAME turns one into a stack.");
             progress.note(
                     "The apps keep running while Skep is installed and gets their images, and then restart once. --dry-run also lists what stays as it is.");
             caller.confirm();
@@ -138,11 +135,33 @@ public final class ComposeHostsAdoption {
         }
         inventory.requireWritable();
         String use = rollback.laterUse(host);
-        if (use.isEmpty()) {
-            attempt(host, _ -> switchEngines(host, Map.of(), host.logins()));
-        } else {
+        if (!use.isEmpty()) {
             progress.note("warning: the apps of " + host.name() + " stay as they are, because " + use
                     + " since the interruption; check them with skep status");
+            accept(host);
+        } else if (host.journal().stacks() == null) {
+            attempt(host, _ -> switchEngines(host, Map.of()));
+        } else {
+            settleStacks(host);
+        }
+    }
+
+    /** Keeps the stacks that an interrupted run has all started. Otherwise the host begins again, and keeps Compose. */
+    private void settleStacks(ComposeHost host) throws IOException {
+        String begun = "An interrupted run has begun to turn the projects of " + host.name() + " into stacks";
+        if (host.journal().phase() == Phase.CHECKING) {
+            progress.note(begun + ", and has started them; use skep compose for them.");
+            attempt(host, _ -> {});
+            return;
+        }
+        String refusal = rollback.refusal(host);
+        if (refusal.isEmpty()) {
+            progress.note(begun + ". The host first returns to Docker, with the current data.");
+            caller.confirm();
+            rollBack(host);
+        } else {
+            progress.note("warning: the stacks of " + host.name() + " stay as they are, and some may be missing;"
+                    + " check them with skep status. The host cannot undo the adoption: " + refusal);
             accept(host);
         }
     }
@@ -151,11 +170,11 @@ public final class ComposeHostsAdoption {
         try {
             steps.run(host);
             progress.status(host.name(), "waiting for the apps to respond");
-            new AppCheck(
-                            host,
-                            host.journal(),
-                            host.skep().api(),
-                            (container, running) -> successor(host, container, running))
+            ConvertedStacks stacks = host.journal().stacks();
+            new AppCheck(host, host.journal(), host.skep().api(), (container, running) -> {
+                        JsonView task = stacks == null ? JsonView.EMPTY : stacks.successor(container, running);
+                        return task.has() ? task : KeptProjects.successor(container, running);
+                    })
                     .await(timeout);
             checkClosedPorts(host);
             progress.status(host.name(), "all apps respond as before");
@@ -180,23 +199,13 @@ public final class ComposeHostsAdoption {
         accept(host);
     }
 
-    /** For stacks it is a warning, as is the plan's list of the firewall rules that no longer match. */
-    private void checkClosedPorts(ComposeHost host) throws IOException {
+    private static void checkClosedPorts(ComposeHost host) throws IOException {
         List<AppProbe> opened = ClosedPortCheck.opened(host, host.journal().closedPorts());
-        if (opened.isEmpty()) {
-            return;
+        if (!opened.isEmpty()) {
+            throw new IOException("other hosts can now reach what was closed to them: "
+                    + opened.stream().map(ClosedPortCheck::describe).collect(Collectors.joining(", "))
+                    + "; filter these ports in the chain DOCKER-USER, or publish them on 127.0.0.1");
         }
-        String text = "other hosts can now reach what was closed to them: "
-                + opened.stream().map(ClosedPortCheck::describe).collect(Collectors.joining(", "))
-                + "; filter these ports in the chain DOCKER-USER, or publish them on 127.0.0.1";
-        if (keepsCompose()) {
-            throw new IOException(text);
-        }
-        progress.finding(AdoptionFindings.warning(FindingCode.ADOPTION_NETWORK_DIFFERS, text));
-    }
-
-    private boolean keepsCompose() {
-        return adopters.stream().anyMatch(KeptComposeAdopter.class::isInstance);
     }
 
     private void prepareAndSwitch(ComposeHost host, ClusterPlan cluster) throws IOException {
@@ -209,23 +218,19 @@ public final class ComposeHostsAdoption {
         admission.install(cluster, entry);
         progress.status(host.name(), "copying settings and images");
         host.store(journal.in(Phase.PREPARING));
-        step(
-                host,
-                "compose-prepare",
-                review.planOf(host).request(!NodeAdmission.of(cluster, entry).has(HostStep.INIT)));
+        step(host, "compose-prepare", review.planOf(host).request());
         progress.status(host.name(), "configuring Skep");
         NodeAdmission.Ticket ticket = admission.configure(entry);
-        Map<String, String> logins = host.logins();
+
         progress.status(host.name(), "recording which apps respond");
         ComposeHostPlan plan = review.renew(host);
         List<AppProbe> responding = AppCheck.respondingPorts(host, plan.docker(), ticket.address());
         host.store(journal.switching(plan, ticket, responding, ClosedPortCheck.closed(host, responding, progress)));
-        switchEngines(host, plan.request(ticket.joins()), logins);
+        switchEngines(host, plan.request());
     }
 
-    /** The apps are down during this method. */
-    private void switchEngines(ComposeHost host, Map<String, ?> request, Map<String, String> logins)
-            throws IOException {
+    /** The apps are down during the first step. */
+    private void switchEngines(ComposeHost host, Map<String, ?> request) throws IOException {
         ComposeJournal journal = host.journal();
         progress.status(host.name(), "replacing Docker");
         step(host, "compose-switch", request);
@@ -233,40 +238,8 @@ public final class ComposeHostsAdoption {
         progress.status(host.name(), journal.ticket().joins() ? "joining the cluster" : "creating the cluster");
         ApiClient engine = host.skep().api();
         ApiClient manager = admission.enter(engine, journal.ticket());
-        var target = new WorkloadAdopter.Target(
-                host.name(),
-                host.shell(),
-                journal.docker(),
-                engine,
-                manager,
-                SwarmFacts.read(engine).nodeId(),
-                timeout,
-                progress,
-                logins);
-        progress.status(host.name(), "creating the networks");
-        for (WorkloadAdopter adopter : adopters) {
-            adopter.prepare(target, journal.saved(adopter));
-        }
-        progress.status(host.name(), "starting the apps");
-        Collection<String> failures = HostTasks.parallel(
-                        adopters, adopter -> adopter.start(target, journal.saved(adopter)))
-                .values();
-        if (!failures.isEmpty()) {
-            throw new IOException(String.join("\n", failures));
-        }
-        for (WorkloadAdopter adopter : adopters) {
-            adopter.finish(target, journal.saved(adopter));
-        }
+        KeptProjects.approve(manager, SwarmFacts.read(engine).nodeId(), timeout);
         host.store(journal.in(Phase.CHECKING));
-    }
-
-    private JsonView successor(ComposeHost host, JsonView container, List<JsonView> running) {
-        return adopters.stream()
-                .map(adopter ->
-                        adopter.successor(container, running, host.journal().saved(adopter)))
-                .filter(found -> found.has("Id"))
-                .findFirst()
-                .orElse(JsonView.EMPTY);
     }
 
     private void accept(ComposeHost host) throws IOException {
@@ -290,10 +263,7 @@ public final class ComposeHostsAdoption {
             host.store(host.journal().in(Phase.FINISHED));
             progress.note(host.name() + " is adopted.");
         }
-        progress.note((keepsCompose()
-                        ? "See the apps with skep app ls, and keep using Docker Compose."
-                        : "See the apps with skep status, and use skep compose in place of docker compose.")
-                + " To return to Docker at any time, run skep cluster leave.");
+        progress.note("See the apps with skep app ls. To return to Docker at any time, run skep cluster leave.");
     }
 
     private void rollBack(ComposeHost host) throws IOException {

@@ -59,8 +59,9 @@ record ComposeJournal(JsonView json) {
         return with(Map.of(
                         "Docker",
                         JsonView.read(plan.docker().toBytes()).fields(),
+                        // A client of 0.6.0 would otherwise continue with stacks.
                         "Saved",
-                        plan.saved(),
+                        Map.of("kept", Map.of()),
                         "Ticket",
                         ticket.json(),
                         "Closed",
@@ -108,10 +109,6 @@ record ComposeJournal(JsonView json) {
         return new DockerSnapshot(json.at("Docker"));
     }
 
-    JsonView saved(WorkloadAdopter adopter) {
-        return json.at("Saved", adopter.name());
-    }
-
     NodeAdmission.Ticket ticket() {
         return NodeAdmission.Ticket.read(json.at("Ticket"));
     }
@@ -126,8 +123,10 @@ record ComposeJournal(JsonView json) {
         return json.list("Closed").stream().map(AppProbe::read).toList();
     }
 
-    boolean keepsCompose() {
-        return json.has("Saved", KeptComposeAdopter.NAME);
+    /** Returns the stacks into which a run of 0.5.0 or 0.6.0 was turning the projects; null if Compose keeps them. */
+    @Nullable
+    ConvertedStacks stacks() throws IOException {
+        return json.has("Saved", "projects") ? ConvertedStacks.read(json.at("Saved", "projects")) : null;
     }
 
     @Override

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Compose project on a Skep node, as the adoption's conversion has to see it.
+ * One Compose project on a Skep node, as its conversion has to see it.
  *
  * @param docker has the project's networks, and all containers, of which the others count as plain ones
  */

@@ -4,7 +4,6 @@ import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.common.adopt.AdoptionRequest;
 import io.skep.common.adopt.MovedVolume;
 import io.skep.common.json.JsonView;
 import io.skep.common.volume.MountLabels;
@@ -58,13 +57,10 @@ final class ConvertedVolumes {
     private final DockerSnapshot docker;
     private final List<MovedVolume> moves;
 
-    /** @param saved as in {@link WorkloadAdopter.Plan#saved} */
-    ConvertedVolumes(SkepHost host, DockerSnapshot docker, JsonView saved) {
+    ConvertedVolumes(SkepHost host, DockerSnapshot docker, ConvertedStacks stacks) {
         this.host = host;
         this.docker = docker;
-        this.moves = AdoptionRequest.read(saved.at("Request")).volumes().stream()
-                .filter(move -> !move.source().equals(move.target()))
-                .toList();
+        this.moves = stacks.renamedVolumes();
     }
 
     List<Finding> plan() throws IOException {

@@ -57,7 +57,7 @@ final class FirewallReview {
         return ip6tables.contains("\n:DOCKER ") || !filtersIpv6Input;
     }
 
-    /** @param ipv6Nat whether the IPv6 bridges of projects will forward IPv6 clients */
+    /** Checks a project that becomes a stack. {@code ipv6Nat} is whether its IPv6 bridges will forward IPv6 clients. */
     List<Finding> findings(DockerSnapshot docker, List<NetworkMapping.Step> steps, boolean ipv6Nat) {
         List<Finding> findings = new ArrayList<>();
         List<String> outdated = Stream.of(iptables, ip6tables)
@@ -76,10 +76,6 @@ final class FirewallReview {
             List<NetworkMapping.Step> networks = steps.stream()
                     .filter(step -> step.network().endpoint(container).has())
                     .toList();
-            if (DockerSnapshot.project(container).isEmpty()) {
-                findings.addAll(ofContainers(List.of(container)));
-                continue;
-            }
             findings.addAll(otherFamily(container));
             if ((hasIpv6 || hasIpv6Address(container)) && bindsIpv6(container) && !(ipv6Nat && routesIpv6(networks))) {
                 relayed.add(name);
@@ -182,7 +178,7 @@ final class FirewallReview {
                         .anyMatch(address -> changes(Subnet.parse(address), docker));
     }
 
-    /** Containers outside projects keep their subnet and their fixed addresses. Tasks use the gateway bridge. */
+    /** Tasks use the gateway bridge. */
     private static boolean changes(Subnet named, DockerSnapshot docker) {
         for (JsonView json : docker.networks()) {
             DockerNetwork network = new DockerNetwork(docker, json);

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** Decides what each network of a Compose host becomes, so that exactly one network has its name. */
+/** Decides what each network of a converted project becomes, so that exactly one network has its name. */
 final class NetworkMapping {
     private static final Pattern CLUSTER_NAME = Pattern.compile("[a-zA-Z0-9]([\\w-]{0,61}[a-zA-Z0-9])?");
 
@@ -29,8 +29,7 @@ final class NetworkMapping {
         RENUMBERED,
         /** A network of the cluster with the same driver and settings, whose services stay on this node. */
         TIED,
-        /** Its containers join the cluster's network of that name. */
-        JOINED,
+
         /** A network of this engine alone. */
         LOCAL,
         /** It cannot be carried over, and no container uses it. */
@@ -44,7 +43,7 @@ final class NetworkMapping {
             String message = "network " + network.name() + " " + text;
             Finding finding = switch (outcome) {
                 case OVERLAY, LOCAL, TIED -> AdoptionFindings.note(FindingCode.ADOPTION_NETWORK_CARRIED_OVER, message);
-                case RENUMBERED, JOINED -> AdoptionFindings.warning(FindingCode.ADOPTION_NETWORK_DIFFERS, message);
+                case RENUMBERED -> AdoptionFindings.warning(FindingCode.ADOPTION_NETWORK_DIFFERS, message);
                 case OMITTED -> AdoptionFindings.warning(FindingCode.ADOPTION_NETWORK_UNSUPPORTED, message);
                 case BLOCKED -> AdoptionFindings.blocker(FindingCode.ADOPTION_NETWORK_UNSUPPORTED, message);
             };
@@ -54,7 +53,7 @@ final class NetworkMapping {
         }
 
         boolean isOverlay() {
-            return outcome == Outcome.OVERLAY || outcome == Outcome.RENUMBERED || outcome == Outcome.JOINED;
+            return outcome == Outcome.OVERLAY || outcome == Outcome.RENUMBERED;
         }
     }
 
@@ -84,15 +83,12 @@ final class NetworkMapping {
         if (unsupported.isPresent()) {
             return impossible(network, "Skep does not support " + unsupported.get(), "recreate it without that");
         }
-        for (JsonView other : cluster) {
-            if (other.text("Name").equalsIgnoreCase(network.name())) {
-                return join(network, other);
-            }
+        if (cluster.stream().anyMatch(other -> other.text("Name").equalsIgnoreCase(network.name()))) {
+            return impossible(network, "the cluster has another network of that name", "rename one of them");
         }
         boolean validName = CLUSTER_NAME.matcher(network.name()).matches()
                 && !network.name().equalsIgnoreCase("ingress");
-        if (!network.hasServices()
-                && (network.hasPlainContainers() || network.json().flag("ConfigOnly") || !validName)) {
+        if (!network.hasServices() && (network.json().flag("ConfigOnly") || !validName)) {
             return new Step(network, Outcome.LOCAL, "stays a network of this host, because no project uses it");
         } else if (!validName) {
             return impossible(
@@ -138,23 +134,6 @@ final class NetworkMapping {
                 || BridgeNetworks.subnets(network.json()).stream()
                         .anyMatch(subnet -> network.members().stream()
                                 .anyMatch(member -> DockerNetwork.mentions(member, subnet.toString())));
-    }
-
-    private static Step join(DockerNetwork network, JsonView other) {
-        boolean fits = other.text("Name").equals(network.name())
-                && other.text("Driver").equals("overlay")
-                && !other.flag("Ingress")
-                && other.flag("Internal") == network.json().flag("Internal")
-                && (other.flag("Attachable") || !network.hasPlainContainers())
-                && network.tieToHost().isEmpty()
-                && network.fixedAddresses().isEmpty();
-        return fits
-                ? new Step(
-                        network,
-                        Outcome.JOINED,
-                        "is replaced by the cluster's network of that name, with the subnet " + subnets(other)
-                                + "; the containers of both reach each other, and a name that both have leads to either; rename it to keep them apart")
-                : impossible(network, "the cluster has a network of that name, which cannot replace it", "rename it");
     }
 
     private static Step impossible(DockerNetwork network, String reason, String fix) {

@@ -4,6 +4,8 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.common.text.ShellWords;
+import io.skep.compose.adopt.StackAdoption;
+import io.skep.compose.deploy.DockerLogins;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
@@ -17,6 +19,7 @@ import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -51,19 +54,25 @@ public final class ProjectConversion {
     private final Site site;
     private final RootShell shell;
     private final ApiClient engine;
-    private final WorkloadAdopter stacks;
-    private final ContainerAdopter networks = new ContainerAdopter();
+    private final DockerLogins logins;
+    private final InstantSource clock;
     private final ProvisionProgress progress;
     private final Duration timeout;
 
     /** Creates a conversion. The timeout applies to each wait for the app. */
     public ProjectConversion(
-            String name, Site site, WorkloadAdopter stacks, ProvisionProgress progress, Duration timeout) {
+            String name,
+            Site site,
+            DockerLogins logins,
+            InstantSource clock,
+            ProvisionProgress progress,
+            Duration timeout) {
         this.name = name;
         this.site = site;
         this.shell = site.host().shell();
         this.engine = site.host().api();
-        this.stacks = stacks;
+        this.logins = logins;
+        this.clock = clock;
         this.progress = progress;
         this.timeout = timeout;
     }
@@ -110,7 +119,7 @@ public final class ProjectConversion {
                     return;
                 }
             }
-            ProjectConversionPlan plan = ProjectConversionPlan.make(name, site, stacks);
+            ProjectConversionPlan plan = ProjectConversionPlan.make(name, site);
             print(plan.findings());
             plan.requireNoBlocker();
             if (dryRun) {
@@ -150,7 +159,7 @@ public final class ProjectConversion {
 
     /** Plans again, because the question may have been open for long. */
     private ProjectConversionJournal begin(ProjectConversionPlan confirmed) throws IOException {
-        ProjectConversionPlan plan = ProjectConversionPlan.make(name, site, stacks);
+        ProjectConversionPlan plan = ProjectConversionPlan.make(name, site);
         if (!plan.project().containerIds().equals(confirmed.project().containerIds())) {
             throw new IOException("project " + name + " has changed since the plan; run the command again");
         }
@@ -161,7 +170,7 @@ public final class ProjectConversion {
         progress.status(name, "recording which ports respond");
         List<AppProbe> responding = AppCheck.respondingPorts(
                 shell, plan.project().alone(), site.swarm().address());
-        return ProjectConversionJournal.begin(plan.project(), plan.saved(), plan.ipv6Nat(), responding)
+        return ProjectConversionJournal.begin(plan.project(), plan.stacks(), plan.ipv6Nat(), responding)
                 .store(shell, Phase.SWITCHING);
     }
 
@@ -210,7 +219,7 @@ public final class ProjectConversion {
         try {
             switchOver(journal);
             progress.status(name, "waiting for the stack to respond");
-            check(journal, (container, running) -> stacks.successor(container, running, journal.saved()));
+            check(journal, journal.stacks()::successor);
         } catch (IOException | RuntimeException e) {
             // Even a bug must not leave the app down.
             progress.note("error: " + (e instanceof IOException ? e.getMessage() : e.toString()));
@@ -235,11 +244,11 @@ public final class ProjectConversion {
             send(container, ApiRequest.of("POST", path(container, "stop")).withTimeout(STOP_TIMEOUT));
         }
         volumes(journal).take();
-        networks.createNetworks(
+        ConvertedNetworks.create(
                 project.docker(), engine, site.manager(), site.swarm().nodeId(), journal.ipv6Nat());
         progress.status(name, "starting the stack");
         HostTasks.await(REPORT_TIMEOUT, () -> {
-            stacks.start(target(journal), journal.saved());
+            run(StackAdoption::deploy, journal);
             return "";
         });
     }
@@ -255,7 +264,7 @@ public final class ProjectConversion {
             ProjectConversionJournal journal = checked.store(shell, Phase.ACCEPTED);
             progress.status(name, "removing its containers");
             if (asPlanned) {
-                stacks.finish(target(journal), journal.saved());
+                run(StackAdoption::finish, journal);
             }
             for (JsonView container : journal.project().containers().reversed()) {
                 engine.deleteIfExists("/containers/" + container.text("Id"));
@@ -306,11 +315,11 @@ public final class ProjectConversion {
     private void removeStack(ProjectConversionJournal journal) throws IOException {
         DockerSnapshot docker = journal.project().docker();
         HostTasks.await(timeout, () -> {
-            stacks.remove(site.manager(), docker, journal.saved());
+            journal.stacks().remove(site.manager());
             if (!taskContainers().isEmpty()) {
                 return "the tasks of the stack have not stopped";
             }
-            networks.remove(site.manager(), docker, JsonView.EMPTY);
+            ConvertedNetworks.remove(site.manager(), docker);
             return engine.list("/networks").stream()
                     .filter(network -> NetworkMapping.isAdoptedFrom(docker, network))
                     .map(network -> "network " + network.text("Name") + " is still in use")
@@ -368,21 +377,23 @@ public final class ProjectConversion {
         return "/containers/" + container.text("Id") + "/" + operation;
     }
 
-    private ConvertedVolumes volumes(ProjectConversionJournal journal) {
-        return new ConvertedVolumes(site.host(), journal.project().docker(), journal.saved());
+    private ConvertedVolumes volumes(ProjectConversionJournal journal) throws IOException {
+        return new ConvertedVolumes(site.host(), journal.project().docker(), journal.stacks());
     }
 
-    private WorkloadAdopter.Target target(ProjectConversionJournal journal) {
-        return new WorkloadAdopter.Target(
-                site.name(),
-                shell,
-                journal.project().docker(),
-                engine,
-                site.manager(),
-                site.swarm().nodeId(),
-                timeout,
-                progress,
-                Map.of());
+    private void run(ConvertedStacks.Step step, ProjectConversionJournal journal) throws IOException {
+        var node = new StackAdoption.Site(site.swarm().nodeId(), engine, this::login, timeout, clock);
+        journal.stacks().run(step, site.manager(), node, progress);
+    }
+
+    /** As in {@code skep compose up}. The node has the image, so only other nodes need the login. */
+    private String login(String image) {
+        try {
+            return logins.headerFor(image);
+        } catch (IOException e) {
+            progress.note("warning: continuing without a login for " + image + ": " + e.getMessage());
+            return "";
+        }
     }
 
     private IOException unfinished(IOException cause) {

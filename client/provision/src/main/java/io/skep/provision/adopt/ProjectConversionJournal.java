@@ -42,13 +42,13 @@ record ProjectConversionJournal(String name, JsonView json) {
 
     /** Parses its own text, so that the first run sees the same values as one that resumes. */
     static ProjectConversionJournal begin(
-            ConvertedProject project, Map<String, ?> saved, boolean ipv6Nat, List<AppProbe> responding)
+            ConvertedProject project, ConvertedStacks stacks, boolean ipv6Nat, List<AppProbe> responding)
             throws IOException {
         Map<String, Object> fields = Map.of(
                 "Docker",
                 JsonView.read(project.docker().toBytes()).fields(),
                 "Saved",
-                saved,
+                stacks.json(),
                 "Ipv6Nat",
                 ipv6Nat,
                 "Ports",
@@ -99,9 +99,8 @@ record ProjectConversionJournal(String name, JsonView json) {
         return new ConvertedProject(name, new DockerSnapshot(json.at("Docker")));
     }
 
-    /** Returns the {@link WorkloadAdopter.Plan#saved} value. */
-    JsonView saved() {
-        return json.at("Saved");
+    ConvertedStacks stacks() throws IOException {
+        return ConvertedStacks.read(json.at("Saved"));
     }
 
     boolean ipv6Nat() {

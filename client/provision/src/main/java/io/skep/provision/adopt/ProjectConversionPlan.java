@@ -2,12 +2,10 @@ package io.skep.provision.adopt;
 
 import io.skep.apitypes.app.AppRoutes;
 import io.skep.apitypes.app.ProjectSummary;
-import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.json.JsonView;
-import io.skep.common.label.SkepLabel;
 import io.skep.common.text.ByteSizes;
 import io.skep.http.ApiClient;
 import io.skep.http.DockerSnapshot;
@@ -24,40 +22,37 @@ import java.util.TreeMap;
 /**
  * The plan for turning one project of a Skep node into a stack.
  *
- * @param saved as in {@link WorkloadAdopter.Plan#saved}
  * @param ipv6Nat whether a bridge with IPv6 forwards IPv6 clients to its tasks
  */
-record ProjectConversionPlan(ConvertedProject project, List<Finding> findings, Map<String, ?> saved, boolean ipv6Nat) {
+record ProjectConversionPlan(
+        ConvertedProject project, List<Finding> findings, ConvertedStacks stacks, boolean ipv6Nat) {
     private static final Duration SCRIPT_TIMEOUT = Duration.ofMinutes(1);
 
     /** Less than this is usually PID files and generated configuration. */
     private static final long NOTABLE_WRITES_BYTES = 256 << 10;
 
     /** Plans what the node runs now, and changes nothing. */
-    static ProjectConversionPlan make(String name, ProjectConversion.Site site, WorkloadAdopter stacks)
-            throws IOException {
+    static ProjectConversionPlan make(String name, ProjectConversion.Site site) throws IOException {
         SkepHost host = site.host();
         ConvertedProject project = ConvertedProject.of(name, DockerSnapshot.query(host.api()));
         if (project.containers().isEmpty()) {
             throw ProjectConversion.notFound(name, site.name());
         }
-        WorkloadAdopter.Plan plan = stacks.plan(
-                new WorkloadAdopter.Source(site.name(), host.shell(), project.docker(), host.api(), site.manager()));
-        List<Finding> findings = new ArrayList<>(plan.findings());
+        List<Finding> findings = new ArrayList<>();
+        ConvertedStacks stacks = ConvertedStacks.plan(site, project.docker(), findings);
         findings.addAll(project.ties());
-        findings.addAll(new ConvertedVolumes(host, project.docker(), new JsonView(plan.saved())).plan());
+        findings.addAll(new ConvertedVolumes(host, project.docker(), stacks).plan());
         findings.addAll(ownFiles(project, host.api()));
         findings.addAll(checkCluster(name, site));
         findings.addAll(storedNames(project, site));
 
         List<NetworkMapping.Step> steps =
                 new NetworkMapping(project.docker(), site.manager().list("/networks")).steps();
-        steps.forEach(step -> findings.add(describe(step)));
+        steps.forEach(step -> findings.add(step.finding()));
         DockerSnapshot alone = project.alone();
-        findings.addAll(AddressFindings.of(alone, steps, List.of()));
+        findings.addAll(AddressFindings.of(alone, steps));
         FirewallReview firewall = new FirewallReview(host.shell().run(FirewallReview.SCRIPT, Map.of(), SCRIPT_TIMEOUT));
-        boolean ipv6Nat = firewall.allowsIpv6Nat()
-                && site.manager().call(ClusterRoutes.FEATURES.at()).level() >= SkepLabel.IPV6_NAT.level();
+        boolean ipv6Nat = firewall.allowsIpv6Nat();
         findings.addAll(firewall.findings(alone, steps, ipv6Nat));
         if (!site.local()) {
             findings.addAll(ComposeHostPlan.tunnels(
@@ -70,17 +65,8 @@ record ProjectConversionPlan(ConvertedProject project, List<Finding> findings, M
                         .distinct()
                         .sorted(Comparator.comparing(Finding::severity).reversed())
                         .toList(),
-                plan.saved(),
+                stacks,
                 ipv6Nat);
-    }
-
-    /** An undo could not create the local network again beside the cluster's. */
-    private static Finding describe(NetworkMapping.Step step) {
-        return step.outcome() == NetworkMapping.Outcome.JOINED
-                ? AdoptionFindings.blocker(
-                        FindingCode.ADOPTION_NETWORK_UNSUPPORTED,
-                        "the cluster has another network " + step.network().name() + "; rename one of them")
-                : step.finding();
     }
 
     private static List<Finding> ownFiles(ConvertedProject project, ApiClient engine) throws IOException {

@@ -4,10 +4,10 @@
  * <ul>
  *   <li>{@link Adoption}, {@link AdoptionUndo}, {@link AdoptionJournal}: the order of a swarm's adoption and of its
  *       undo.
- *   <li>{@link ComposeHostsAdoption}, {@link WorkloadAdopter}, {@link NetworkMapping}, {@link AppCheck},
- *       {@link AdoptionRollback}: the same for Compose hosts; one joins as a worker and enters {@code cluster.yaml}
- *       once its apps respond, so an undo changes neither the quorum nor the file.
- *   <li>{@link ProjectConversion}: the same conversion for one project that Compose runs on a Skep node.
+ *   <li>{@link ComposeHostsAdoption}, {@link KeptProjects}, {@link AppCheck}, {@link AdoptionRollback}: the same for
+ *       Compose hosts; one joins as a worker and enters {@code cluster.yaml} once its apps respond, so an undo changes
+ *       neither the quorum nor the file.
+ *   <li>{@link ProjectConversion}, {@link NetworkMapping}: turns one project of a Skep node into a stack.
  * </ul>
  */
 @NullMarked

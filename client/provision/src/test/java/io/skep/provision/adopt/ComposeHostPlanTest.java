@@ -9,7 +9,6 @@ import io.skep.provision.inventory.InventoryHost.Role;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ComposeHostPlanTest {
@@ -57,21 +56,13 @@ class ComposeHostPlanTest {
     }
 
     @Test
-    void blocksWhatTwoHostsCannotShare() throws IOException {
-        assertThat(AdoptionReview.conflicts(host(), "elm", host()))
-                .map(finding -> finding.message().replaceFirst(",.*", ""))
-                .containsExactly(
-                        "elm has a project of the same name",
-                        "photos-app-1 publishes 8080/tcp like photos-app-1 on elm");
-    }
-
-    @Test
     void journalKeepsSecretsOnlyUntilTheAdoptionIsAccepted() throws IOException {
         var ticket = new NodeAdmission.Ticket("cluster", "elm", "192.0.2.7", "10.0.0.0/8", List.of("oak"));
         List<AppProbe> ports = AppPorts.of(host(), "192.0.2.7", "");
         ComposeJournal journal = ComposeJournal.begin("lab", Role.MANAGER)
-                .switching(new ComposeHostPlan(host(), List.of(), Map.of()), ticket, ports, List.of());
+                .switching(new ComposeHostPlan(host(), List.of()), ticket, ports, List.of());
         assertThat(journal.ticket()).isEqualTo(ticket);
+        assertThat(journal.stacks()).isNull();
         assertThat(journal.ports()).isEqualTo(ports);
         assertThat(journal.json().toString()).contains("hunter2");
         assertThat(journal.accepted().json().toString())

@@ -35,9 +35,11 @@ final class FirewallReviewTest {
                 new DockerSnapshot(JsonView.read(json.replace('\'', '"').getBytes(StandardCharsets.UTF_8)));
         return String.join(
                 "\n",
-                host.findings(docker, new NetworkMapping(docker, List.of()).steps(), host.allowsIpv6Nat()).stream()
-                        .map(Finding::message)
-                        .toList());
+                (project.isEmpty()
+                                ? host.ofContainers(docker.containers())
+                                : host.findings(
+                                        docker, new NetworkMapping(docker, List.of()).steps(), host.allowsIpv6Nat()))
+                        .stream().map(Finding::message).toList());
     }
 
     @ParameterizedTest
@@ -46,8 +48,7 @@ final class FirewallReviewTest {
             shop | -A DOCKER-USER -d 172.16.0.0/12 -j DROP | false
             shop | -A DOCKER-USER -d 172.18.0.2/32 -j DROP | true
             shop | -A DOCKER-USER -s 172.18.0.0/16 -j DROP | true
-            ''   | -A DOCKER-USER -s 172.18.0.0/16 -j DROP | false
-            ''   | -A DOCKER-USER -i docker0 -j DROP | true
+            shop | -A DOCKER-USER -i docker0 -j DROP | true
             shop | -A DOCKER-USER -o br-0123456789ab -j DROP | true
             shop | -A DOCKER-USER -j mine;-A mine -d 172.18.0.2/32 -j ACCEPT | true
             shop | -A DOCKER -d 172.18.0.2/32 -j ACCEPT | false

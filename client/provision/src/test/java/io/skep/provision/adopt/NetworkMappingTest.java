@@ -40,17 +40,14 @@ final class NetworkMappingTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             'bridge' | shop | `` | `` | `` | OVERLAY
-            'bridge' | `` | `` | `` | `` | LOCAL
+            'null', 'ConfigOnly': true | `` | `` | `` | `` | LOCAL
             'bridge' | shop | DB=172.18.0.1:5432 | `` | `` | TIED
             'bridge' | shop | DB=172.18.0.10 | 172.18.0.10 | `` | OVERLAY
             'bridge' | shop | TRUSTED=172.18.0.1/16 | `` | `` | OVERLAY
             'bridge' | shop | `` | `` | other | RENUMBERED
             'bridge' | shop | TRUSTED=172.18.0.0/16 | `` | other | TIED
             'bridge' | shop | `` | 172.18.0.10 | other | TIED
-            'bridge' | shop | `` | `` | front | JOINED
-            'bridge' | shop | `` | 172.18.0.10 | front | BLOCKED
-            'bridge' | `` | `` | `` | front | BLOCKED
-            'bridge', 'Internal': true | shop | `` | `` | front | BLOCKED
+            'bridge' | shop | `` | `` | front | BLOCKED
             'bridge', 'EnableIPv6': true | shop | `` | `` | `` | TIED
             'bridge', 'Options': {'com.docker.network.enable_ipv6': 'false'} | shop | `` | `` | `` | OVERLAY
             'bridge', 'Options': {'com.docker.network.bridge.enable_icc': 'false'} | shop | `` | `` | `` | TIED

@@ -21,28 +21,21 @@ final class OwnerToolReviewTest {
             """;
 
     @Test
-    void warnsOfWhatStacksBreak() throws IOException {
-        assertThat(String.join("\n", plan("AGENT_CLUSTER_ADDR=localhost", false)))
-                .contains("add --keep-compose", "immich", "updater", "/etc/cron.d/backup")
-                .doesNotContain("blocker");
-    }
-
-    @Test
-    void onlyNotesThemIfComposeStays() throws IOException {
-        assertThat(plan("AGENT_CLUSTER_ADDR=localhost", true)).hasSize(2).allMatch(line -> line.startsWith("note: "));
+    void notesTheJobsAndToolsThatReachSkep() throws IOException {
+        assertThat(plan("AGENT_CLUSTER_ADDR=localhost")).hasSize(2).allMatch(line -> line.startsWith("note: "));
     }
 
     @Test
     void blocksAnAgentThatWouldExit() throws IOException {
-        assertThat(plan("TZ=UTC", true).getFirst())
+        assertThat(plan("TZ=UTC").getFirst())
                 .startsWith("blocker: Portainer's agent")
                 .contains("AGENT_CLUSTER_ADDR=localhost");
     }
 
-    private static List<String> plan(String agentVariable, boolean keepsCompose) throws IOException {
+    private static List<String> plan(String agentVariable) throws IOException {
         DockerSnapshot docker =
                 DockerSnapshot.parse(HOST.replace("VARIABLE", agentVariable).getBytes(StandardCharsets.UTF_8));
-        return OwnerToolReview.findings(docker, "/etc/cron.d/backup\n", keepsCompose).stream()
+        return OwnerToolReview.findings(docker, "/etc/cron.d/backup\n").stream()
                 .map(AdoptionFindings::line)
                 .toList();
     }

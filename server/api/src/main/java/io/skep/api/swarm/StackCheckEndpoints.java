@@ -102,12 +102,6 @@ public final class StackCheckEndpoints {
                 exposure.warnings());
     }
 
-    static List<Rejection> rejections(DryRun dryRun, StackCheckRequest request) {
-        Check check = new Check(dryRun, ApiVersion.NEWEST);
-        check.run(request);
-        return check.rejections;
-    }
-
     private static Set<String> mountedPaths(List<Service> services, List<String> paths) {
         return services.stream()
                 .flatMap(service -> service.getSpec().getTask().getContainer().getMountsList().stream())

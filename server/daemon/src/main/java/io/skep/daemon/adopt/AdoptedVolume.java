@@ -1,6 +1,5 @@
 package io.skep.daemon.adopt;
 
-import io.skep.common.adopt.MovedVolume;
 import io.skep.common.json.JsonView;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.CreateVolume;
@@ -13,10 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -31,12 +28,11 @@ record AdoptedVolume(
     private static final List<String> FILES_WITH_PATHS = List.of("/etc/fstab", "/etc/exports", "/etc/samba/smb.conf");
 
     /**
-     * Plans all local volumes that have a data directory or a device, by their names in Docker.
+     * Plans all local volumes that have a data directory or a device, by name.
      *
      * @param directory of Skep's volumes
      */
-    static Map<String, AdoptedVolume> plan(DockerSnapshot docker, List<MovedVolume> handovers, Path directory)
-            throws IOException {
+    static Map<String, AdoptedVolume> plan(DockerSnapshot docker, Path directory) throws IOException {
         List<Path> bound = new ArrayList<>();
         for (JsonView container : docker.containers()) {
             bound.addAll(boundPaths(docker, container));
@@ -48,7 +44,7 @@ record AdoptedVolume(
             }
         }
         Map<String, AdoptedVolume> planned = new TreeMap<>();
-        Set<String> names = new HashSet<>();
+
         for (JsonView volume : docker.volumes()) {
             Path source = Path.of(volume.text("Mountpoint"));
             Map<String, String> options = volume.texts("Options");
@@ -60,22 +56,11 @@ record AdoptedVolume(
                 options = bindOptions(real);
             }
             String name = volume.text("Name");
-            Map<String, String> labels = volume.texts("Labels");
-            for (MovedVolume handover : handovers) {
-                if (handover.source().equals(volume.text("Name"))) {
-                    name = handover.target();
-                    labels.putAll(handover.labels());
-                }
-            }
-            if (!names.add(name)) {
-                throw new IOException(
-                        "two volumes would have the name " + name + "; remove the one that is not in use");
-            }
             planned.put(
-                    volume.text("Name"),
+                    name,
                     new AdoptedVolume(
                             name,
-                            labels,
+                            volume.texts("Labels"),
                             options,
                             new DataMove(source, directory.resolve(name).resolve("_data")),
                             bound.stream().anyMatch(path -> path.startsWith(real))

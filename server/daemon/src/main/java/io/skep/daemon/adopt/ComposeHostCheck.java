@@ -7,7 +7,6 @@ import static io.skep.apitypes.finding.AdoptionFindings.warning;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.adopt.AdoptionRequest;
 import io.skep.common.json.JsonView;
 import io.skep.common.text.ByteSizes;
 import io.skep.engine.volume.Volumes;
@@ -26,9 +25,6 @@ import java.util.stream.Stream;
 
 /** Lists what the adoption of a Compose host does to its volumes, images and disk, and what prevents it. */
 final class ComposeHostCheck {
-    /** Less than this is usually PID files and generated configuration. */
-    private static final long NOTABLE_WRITES_BYTES = 256 << 10;
-
     private final DockerSnapshot docker;
     private final JsonView usage;
     private final Path dataRoot;
@@ -56,9 +52,8 @@ final class ComposeHostCheck {
         }
     }
 
-    void run(AdoptionRequest request, List<String> managedPlugins) throws IOException {
-        Map<String, AdoptedVolume> planned =
-                AdoptedVolume.plan(docker, request.volumes(), dataRoot.resolve("engine/volumes"));
+    void run(List<String> managedPlugins) throws IOException {
+        Map<String, AdoptedVolume> planned = AdoptedVolume.plan(docker, dataRoot.resolve("engine/volumes"));
         long copiedBytes = 0;
         for (JsonView volume : docker.volumes()) {
             AdoptedVolume adopted = planned.get(volume.text("Name"));
@@ -73,10 +68,7 @@ final class ComposeHostCheck {
             report.accept(warning(
                     FindingCode.ADOPTION_VOLUME_DIFFERS,
                     "volumes move from " + docker.root() + "/volumes to " + dataRoot.resolve("engine/volumes")
-                            + describeOldPath(
-                                    obstacle,
-                                    request.keepsCompose()
-                                            || planned.values().stream().anyMatch(AdoptedVolume::linked))));
+                            + describeOldPath(obstacle)));
         }
         Path root = DataMove.existing(Path.of(docker.root()));
         List<String> inside = Stream.concat(
@@ -92,24 +84,19 @@ final class ComposeHostCheck {
         }
         for (JsonView container : docker.containers()) {
             checkGpus(container);
-            if (!obstacle.isEmpty() || !request.keepsCompose()) {
-                checkBinds(container, obstacle.isEmpty());
+            if (!obstacle.isEmpty()) {
+                checkBinds(container);
             }
-            checkContainer(container, request.keepsCompose());
-            if (!request.keepsCompose()) {
-                checkPlacement(container, planned);
-            }
+            checkImage(container);
         }
         checkSpace(copiedBytes);
     }
 
-    private static String describeOldPath(String obstacle, boolean writable) {
+    private static String describeOldPath(String obstacle) {
         if (!obstacle.isEmpty()) {
             return "; change any backup job that reads the old path, which cannot show them because " + obstacle;
         }
-        return writable
-                ? "; the old path shows the same files, so delete nothing there while Docker is installed"
-                : "; the old path shows them read-only";
+        return "; the old path shows the same files, so delete nothing there while Docker is installed";
     }
 
     /** Skep passes GPUs only by CDI. */
@@ -232,15 +219,12 @@ final class ComposeHostCheck {
         return 0;
     }
 
-    /** @param shown whether Docker's paths will show Skep's volumes and logs */
-    private void checkBinds(JsonView container, boolean shown) throws IOException {
+    /** For a host on which Docker's paths will not show Skep's volumes and logs. */
+    private void checkBinds(JsonView container) throws IOException {
         String name = "container " + DockerSnapshot.name(container);
         Path root = DataMove.existing(Path.of(docker.root()));
         Path volumes = DataMove.existing(root.resolve("volumes"));
         for (Path path : AdoptedVolume.boundPaths(docker, container)) {
-            if (shown && List.of(root, volumes, root.resolve("containers")).contains(path)) {
-                continue;
-            }
             if (volumes.equals(path.getParent()) && Files.exists(path.resolve("_data"))) {
                 add(
                         container,
@@ -273,7 +257,7 @@ final class ComposeHostCheck {
         }
     }
 
-    private void checkContainer(JsonView container, boolean keepsFiles) {
+    private void checkImage(JsonView container) {
         String name = "container " + DockerSnapshot.name(container);
         if (!docker.image(container.text("Image")).has("Id")) {
             add(
@@ -281,43 +265,6 @@ final class ComposeHostCheck {
                     warning(
                             FindingCode.ADOPTION_CONTAINER_DIFFERS,
                             "Docker no longer has the image of " + name + ", so one is made of the container's files"));
-        }
-        for (JsonView used : usage.list("Containers")) {
-            if (used.text("Id").equals(container.text("Id"))
-                    && used.number("SizeRw") >= NOTABLE_WRITES_BYTES
-                    && !keepsFiles
-                    && !DockerSnapshot.project(container).isEmpty()) {
-                add(
-                        container,
-                        warning(
-                                FindingCode.ADOPTION_CONTAINER_DIFFERS,
-                                name + " has written " + ByteSizes.format(used.number("SizeRw"))
-                                        + " outside its volumes, which its"
-                                        + " successor lacks, as after any update; the docker CLI's diff lists the files"));
-            }
-        }
-    }
-
-    /** The cluster pins neither a device that only this host's volume names, nor a path in Docker's directory. */
-    private void checkPlacement(JsonView container, Map<String, AdoptedVolume> planned) {
-        String project = DockerSnapshot.project(container);
-        for (JsonView mount : container.list("Mounts")) {
-            JsonView volume = docker.volume(mount.text("Name"));
-            AdoptedVolume adopted = planned.get(mount.text("Name"));
-            boolean declared = volume.has("Options", "device")
-                    && volume.text("Labels", DockerSnapshot.PROJECT_LABEL).equals(project);
-            boolean unpinned = adopted == null
-                    ? mount.text("Type").equals("bind") && mount.text("Source").matches("/var/lib/docker/volumes/.+")
-                    : !adopted.moves() && !declared;
-            if (unpinned && !project.isEmpty()) {
-                add(
-                        container,
-                        warning(
-                                FindingCode.ADOPTION_VOLUME_DIFFERS,
-                                "service " + DockerSnapshot.service(container)
-                                        + " gets a constraint that keeps it on this node, because the cluster can neither move nor back up its data at "
-                                        + mount.text("Destination")));
-            }
         }
     }
 

@@ -11,7 +11,6 @@ import io.skep.common.adopt.AdoptionStage;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.config.Configuration;
-import io.skep.http.BridgeNetworks;
 import io.skep.http.DockerSnapshot;
 import io.skep.http.PlainContainers;
 import io.skep.linux.AtomicFiles;
@@ -29,7 +28,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The steps that switch a host outside any swarm from Docker to Skep, and undo that. Each can be repeated after a
@@ -68,7 +66,7 @@ final class ComposeHostSwitch {
                 .anyMatch(container -> container.text("Image").equals(imageId));
     }
 
-    void check(AdoptionRequest request) throws IOException, InterruptedException {
+    void check() throws IOException, InterruptedException {
         DockerSnapshot docker = new DockerSnapshot(JsonView.EMPTY);
         try {
             docker = DockerSnapshot.query(LocalApi.client());
@@ -97,21 +95,11 @@ final class ComposeHostSwitch {
         if (records.has(DockerReturn.PLAN)) {
             report.accept(blocker(FindingCode.ADOPTION_HOST_UNSUPPORTED, DockerReturn.UNFINISHED));
         }
-        new ComposeHostCheck(docker, LocalApi.get("/system/df"), dataRoot, report).run(request, plugins);
+        new ComposeHostCheck(docker, LocalApi.get("/system/df"), dataRoot, report).run(plugins);
         PlainContainerCopy.check(
                 LocalApi.client(),
-                carried(
-                        docker,
-                        request.keepsCompose(),
-                        OwnerUnits.transientContainers(OwnerUnits.findActive(), docker)),
+                carried(docker, OwnerUnits.transientContainers(OwnerUnits.findActive(), docker)),
                 report);
-        for (String unit : request.keepsCompose() ? List.<String>of() : OwnerUnits.find()) {
-            report.accept(warning(
-                    FindingCode.ADOPTION_HOST_DIFFERS,
-                    unit
-                            + " would start its containers a second time, and is switched off while Skep runs them; a container"
-                            + " outside a project then needs a restart policy to start at boot"));
-        }
         Set<String> registries = new HostLogins(report).readAll().keySet();
         if (!registries.isEmpty()) {
             report.accept(
@@ -120,7 +108,7 @@ final class ComposeHostSwitch {
     }
 
     /** Does all that needs no downtime. */
-    void prepare(AdoptionRequest request) throws IOException, InterruptedException {
+    void prepare() throws IOException, InterruptedException {
         if (records.stage().compareTo(AdoptionStage.PREPARED) > 0) {
             return;
         }
@@ -134,7 +122,7 @@ final class ComposeHostSwitch {
                             : "{}\n".getBytes(StandardCharsets.US_ASCII));
         }
         DockerSettings.ofComposeHost(docker).write();
-        copyImages(docker, request);
+        copyImages(docker);
         records.enter(AdoptionStage.PREPARED);
     }
 
@@ -146,7 +134,7 @@ final class ComposeHostSwitch {
         EngineUnits.stopSkep();
     }
 
-    private void copyImages(DockerSnapshot docker, AdoptionRequest request) throws IOException, InterruptedException {
+    private void copyImages(DockerSnapshot docker) throws IOException, InterruptedException {
         Configuration configuration = configuration();
         engine.use(configuration, running -> {
             DockerImageCopy copy = new DockerImageCopy(
@@ -164,7 +152,7 @@ final class ComposeHostSwitch {
             for (JsonView container : docker.containers()) {
                 copy.importFiles(container);
             }
-            request.imageNames().forEach(copy::addName);
+
             records.writeJson(AdoptionRecords.IMAGES, copy.ids());
         });
         DiskSync.fileSystem(configuration.dataRoot());
@@ -181,6 +169,9 @@ final class ComposeHostSwitch {
         } else if (records.stage() == AdoptionStage.NONE || !records.has(PLAN)) {
             throw new IOException(
                     "the adoption was undone, as happens after a power cut; run \"skep cluster adopt\" again");
+        } else if (!keepsCompose(records)) {
+            throw new IOException(
+                    "this Skep cannot continue to turn the projects into stacks; upgrade the client, or add --undo");
         }
         if (!records.has(FINISHED)) {
             BootRecovery.arm("compose-recover", UNFINISHED, configuration().dataRoot());
@@ -191,18 +182,14 @@ final class ComposeHostSwitch {
             records.enter(AdoptionStage.CONVERTED);
         }
         EngineUnits.startSkep();
-        if (records.has(FINISHED)) {
-            return;
-        }
-        if (keepsCompose(records)) {
+        if (!records.has(FINISHED)) {
             startProjects();
-        } else if (LocalApi.get("/info").text("Swarm", "LocalNodeState").equals("inactive")) {
-            BridgeNetworks.reserveSubnets(LocalApi.client(), snapshot());
         }
     }
 
+    /** Returns false if the adoption is one with which 0.5.0 or 0.6.0 has turned the projects into stacks. */
     static boolean keepsCompose(AdoptionRecords records) throws IOException {
-        return records.read(PLAN).flag("KeepsCompose");
+        return records.read(PLAN).flag(AdoptionRequest.KEEPS_COMPOSE);
     }
 
     /** The apps do not wait for the cluster. */
@@ -210,7 +197,7 @@ final class ComposeHostSwitch {
         DockerSnapshot docker = snapshot();
         if (!records.has(CREATED)) {
             new KeptNetworks(docker).create(LocalApi.client());
-            createContainers();
+            plainContainers().create(records.read(AdoptionRecords.IMAGES).texts(), report);
             records.mark(CREATED);
         }
         if (!records.has(STARTED)) {
@@ -223,7 +210,7 @@ final class ComposeHostSwitch {
     }
 
     private void plan(AdoptionRequest request) throws IOException, InterruptedException {
-        copyImages(DockerSnapshot.query(LocalApi.client()), request);
+        copyImages(DockerSnapshot.query(LocalApi.client()));
         DockerSnapshot docker = DockerSnapshot.query(LocalApi.client());
         if (!docker.containers().stream()
                 .map(container -> container.text("Id"))
@@ -233,8 +220,7 @@ final class ComposeHostSwitch {
                     "Docker's containers have changed since the plan; nothing was stopped, so run the command again");
         }
         Path dataRoot = configuration().dataRoot();
-        Map<String, AdoptedVolume> planned =
-                AdoptedVolume.plan(docker, request.volumes(), dataRoot.resolve("engine/volumes"));
+        Map<String, AdoptedVolume> planned = AdoptedVolume.plan(docker, dataRoot.resolve("engine/volumes"));
         Collection<AdoptedVolume> volumes = planned.values();
         for (AdoptedVolume volume : volumes) {
             Path home = DataMove.parent(volume.data().target());
@@ -245,7 +231,7 @@ final class ComposeHostSwitch {
         records.delete(STOPPED, CREATED, STARTED, FINISHED);
         AtomicFiles.deleteTree(containerFiles(dataRoot));
         records.write(AdoptionRecords.SNAPSHOT, docker.toBytes());
-        List<String> units = request.keepsCompose() ? OwnerUnits.findActive() : OwnerUnits.find();
+        List<String> units = OwnerUnits.findActive();
         records.writeJson(
                 PLAN,
                 Map.of(
@@ -253,10 +239,8 @@ final class ComposeHostSwitch {
                         volumes.stream().map(AdoptedVolume::json).toList(),
                         "Units",
                         units,
-                        "SharesCluster",
-                        request.sharesCluster(),
-                        "KeepsCompose",
-                        request.keepsCompose(),
+                        AdoptionRequest.KEEPS_COMPOSE,
+                        true,
                         "OfUnits",
                         OwnerUnits.transientContainers(units, docker),
                         "ShowsPaths",
@@ -295,39 +279,24 @@ final class ComposeHostSwitch {
                 volume.take();
             }
             DiskSync.directory(running.volumesDirectory());
-            if (keepsCompose(records)) {
-                running.networks().renameDefaultBridge("docker0").ifPresent(unused::add);
-            }
+            running.networks().renameDefaultBridge("docker0").ifPresent(unused::add);
         });
         DockerNetworkCleanup.removeBridges(unused);
         if (records.read(PLAN).flag("ShowsPaths")) {
-            new DockerPaths(
-                            Path.of(docker.root()),
-                            configuration().dataRoot().resolve("engine"),
-                            keepsCompose(records) || volumes().stream().anyMatch(AdoptedVolume::linked))
+            new DockerPaths(Path.of(docker.root()), configuration().dataRoot().resolve("engine"), true)
                     .install(records);
         }
     }
 
-    /** Creates the containers that do not become tasks under Skep, once their networks exist. */
-    void createContainers() throws IOException, InterruptedException {
-        requireConverted();
-        plainContainers().create(records.read(AdoptionRecords.IMAGES).texts(), report);
-    }
-
     /** Ends the time in which Docker's old containers may be started again. */
     void finish() throws IOException, InterruptedException {
-        requireConverted();
+        if (records.stage() != AdoptionStage.CONVERTED) {
+            throw new IOException("Skep has not replaced Docker on this host; run \"skep cluster adopt\" again");
+        }
         DockerPaths.watch(records);
         records.mark(FINISHED);
         BootRecovery.disarm();
         AtomicFiles.deleteTree(containerFiles(configuration().dataRoot()));
-    }
-
-    private void requireConverted() throws IOException {
-        if (records.stage() != AdoptionStage.CONVERTED) {
-            throw new IOException("Skep has not replaced Docker on this host; run \"skep cluster adopt\" again");
-        }
     }
 
     /** Gives Docker its volumes back, and starts its containers as they ran. */
@@ -472,22 +441,9 @@ final class ComposeHostSwitch {
         report.accept(note(FindingCode.ADOPTION_HOST_DIFFERS, notice));
     }
 
-    /** Returns whether Skep has run an app here, or other hosts may count on this one. */
+    /** Returns whether Skep may have run an app here. */
     private boolean isInUse() throws IOException {
-        if (keepsCompose(records)) {
-            return records.has(CREATED);
-        }
-        Path dataRoot = configuration().dataRoot();
-        DockerSnapshot docker = snapshot();
-        // The containers outside projects are created before any app starts.
-        boolean hasTasks =
-                docker.projects().values().stream().flatMap(List::stream).anyMatch(DockerSnapshot::isRunning);
-        try (Stream<Path> containers = Files.list(dataRoot.resolve("engine/containers"))) {
-            return containers.count() > (hasTasks ? docker.plainContainers().size() : 0)
-                    || DataMove.hasEntries(dataRoot.resolve("engine/logs"))
-                    || (records.read(PLAN).flag("SharesCluster")
-                            && DataMove.hasEntries(dataRoot.resolve("swarm/certificates")));
-        }
+        return records.has(CREATED) || !keepsCompose(records);
     }
 
     static Path containerFiles(Path dataRoot) {
@@ -499,18 +455,18 @@ final class ComposeHostSwitch {
                 LocalApi.client(),
                 carried(),
                 containerFiles(configuration().dataRoot()),
-                keepsCompose(records) ? PlainContainerCopy.Continuity.IDENTITY : PlainContainerCopy.Continuity.NONE);
+                PlainContainerCopy.Continuity.IDENTITY);
     }
 
     private PlainContainers carried() throws IOException {
-        return carried(snapshot(), keepsCompose(records), records.read(PLAN).strings("OfUnits"));
+        return keepsCompose(records)
+                ? carried(snapshot(), records.read(PLAN).strings("OfUnits"))
+                : new PlainContainers(snapshot());
     }
 
     /** Returns the containers that Skep gets as containers. */
-    private static PlainContainers carried(DockerSnapshot docker, boolean keepsCompose, List<String> ofUnits) {
-        return keepsCompose
-                ? PlainContainers.withProjects(docker, container -> !ofUnits.contains(container.text("Id")))
-                : new PlainContainers(docker);
+    private static PlainContainers carried(DockerSnapshot docker, List<String> ofUnits) {
+        return PlainContainers.withProjects(docker, container -> !ofUnits.contains(container.text("Id")));
     }
 
     private DockerSnapshot snapshot() throws IOException {

@@ -185,7 +185,7 @@ final class DockerImageCopy {
         }
     }
 
-    void addName(String name, String dockerId) {
+    private void addName(String name, String dockerId) {
         images.restoreName(ids.getOrDefault(dockerId, dockerId), name);
     }
 

@@ -37,13 +37,10 @@ record DockerPaths(Path docker, Path own, boolean writable) {
         if (DataMove.existing(dataRoot).startsWith(hidden)) {
             return "Skep's data root is in there";
         }
-        for (Map.Entry<String, AdoptedVolume> volume : volumes.entrySet()) {
-            AdoptedVolume adopted = volume.getValue();
-            Path device = Path.of(adopted.options().getOrDefault("device", ""));
-            if (device.startsWith(hidden)
-                    || device.startsWith(docker.resolve("volumes"))
-                    || (adopted.linked() && !adopted.name().equals(volume.getKey()))) {
-                return "volume " + volume.getKey() + " still needs its directory there";
+        for (AdoptedVolume volume : volumes.values()) {
+            Path device = Path.of(volume.options().getOrDefault("device", ""));
+            if (device.startsWith(hidden) || device.startsWith(docker.resolve("volumes"))) {
+                return "volume " + volume.name() + " still needs its directory there";
             }
         }
         return "";

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The owner's systemd services that start containers with the docker CLI. After an adoption they would reach Skep's
- * socket, and start an app a second time on its data.
+ * The owner's systemd services that start containers with the docker CLI. They are held while the engines change,
+ * because they would start or remove containers meanwhile.
  */
 final class OwnerUnits {
     private static final Path UNITS = Path.of("/etc/systemd/system");
@@ -26,7 +26,7 @@ final class OwnerUnits {
 
     private OwnerUnits() {}
 
-    static List<String> find() throws IOException, InterruptedException {
+    private static List<String> find() throws IOException, InterruptedException {
         return select(
                 HostCommand.run("systemctl", "show", "--all", "--property=Id,ExecStart,ActiveState", "*.service"));
     }

@@ -45,7 +45,6 @@ final class PlainContainerCopy {
 
     /** What a copy keeps besides its settings and files. */
     enum Continuity {
-        NONE,
         /** Its log and the name of its image. */
         LOG,
         /** Also its ID and its last exit, which only Skep's engine can take. */
@@ -61,11 +60,6 @@ final class PlainContainerCopy {
         this.engine = engine;
         this.containers = containers;
         this.directory = directory;
-    }
-
-    /** Copies the containers outside Compose projects. */
-    PlainContainerCopy(ApiClient engine, DockerSnapshot source, Path directory) {
-        this(engine, new PlainContainers(source), directory, Continuity.NONE);
     }
 
     /** Reports what Skep's engine would reject, or a stop would destroy. */
@@ -135,9 +129,7 @@ final class PlainContainerCopy {
 
     /** Saves the files of those that are stopped now. A call before the others stop shortens the next one. */
     void save() throws IOException {
-        Path root = continuity == Continuity.NONE
-                ? directory
-                : Path.of(engine.get("/info").text("DockerRootDir"));
+        Path root = Path.of(engine.get("/info").text("DockerRootDir"));
         for (JsonView container : containers.all()) {
             JsonView current = engine.find(PlainContainers.path(container) + "/json");
             if (!current.has("Id") || DockerSnapshot.isRunning(current) || container.flag("HostConfig", "AutoRemove")) {
@@ -145,9 +137,7 @@ final class PlainContainerCopy {
             }
             try {
                 new SavedLayer(engine, directory(container)).save(current);
-                if (continuity != Continuity.NONE) {
-                    new CarriedLog(directory(container)).save(root, current);
-                }
+                new CarriedLog(directory(container)).save(root, current);
             } catch (ApiStatusException e) {
                 // A container that was stopped may be unusable. Then create() reports it.
                 if (DockerSnapshot.isRunning(container)) {
@@ -225,7 +215,6 @@ final class PlainContainerCopy {
         CarriedLog log = new CarriedLog(directory(container));
         String id = container.text("Id");
         switch (continuity) {
-            case NONE -> id = requests.create(engine, image);
             case LOG -> {
                 id = createUnderItsTag(requests, container, image);
                 log.restore(root, id, container);

@@ -3,7 +3,6 @@ package io.skep.daemon.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.adopt.MovedVolume;
 import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import io.skep.linux.AtomicFiles;
@@ -30,7 +29,7 @@ class AdoptedVolumeTest {
     @BeforeEach
     void createVolume() throws IOException {
         docker = Files.createDirectories(directory.toRealPath().resolve("docker/photos/_data"));
-        skep = Files.createDirectories(directory.resolve("skep/album/_data"));
+        skep = Files.createDirectories(directory.resolve("skep/photos/_data"));
         Files.writeString(docker.resolve("photo"), "whole");
     }
 
@@ -43,11 +42,8 @@ class AdoptedVolumeTest {
                                 Stream.of(binds)
                                         .map(path -> Map.of("Type", "bind", "Source", path.toString()))
                                         .toList())))));
-        AdoptedVolume planned = AdoptedVolume.plan(
-                        snapshot, List.of(new MovedVolume("photos", "album", Map.of())), skepVolumes)
-                .values()
-                .iterator()
-                .next();
+        AdoptedVolume planned =
+                AdoptedVolume.plan(snapshot, skepVolumes).values().iterator().next();
         return AdoptedVolume.read(new JsonView(planned.json()));
     }
 
@@ -84,7 +80,7 @@ class AdoptedVolumeTest {
             assertThat(docker.getParent()).isEmptyDirectory();
             volume.giveBack();
 
-            assertThat(other.resolve("album")).isEmptyDirectory();
+            assertThat(other.resolve("photos")).isEmptyDirectory();
             assertThat(docker.resolve("link")).hasContent("whole");
             assertThat(Files.getAttribute(docker.resolve("link"), "unix:nlink")).isEqualTo(2);
             assertThat(Files.getAttribute(docker, "unix:mode")).isEqualTo(040710);
@@ -96,14 +92,14 @@ class AdoptedVolumeTest {
     @Test
     @Tag("privileged")
     void keepsTheSourceIfTheCopyLacksAnExtendedAttribute() throws Exception {
-        Files.setAttribute(docker.resolve("photo"), "user:album", new byte[] {'a'});
+        Files.setAttribute(docker.resolve("photo"), "user:photos", new byte[] {'a'});
         Path other = Files.createDirectory(directory.resolve("other"));
         HostCommand.run("mount", "-t", "ramfs", "ramfs", other.toString());
         try {
-            assertThatThrownBy(plan(other)::take).hasMessageContainingAll("photo", "extended attribute user.album");
+            assertThatThrownBy(plan(other)::take).hasMessageContainingAll("photo", "extended attribute user.photos");
 
             assertThat(docker.resolve("photo")).hasContent("whole");
-            assertThat(other.resolve("album")).isEmptyDirectory();
+            assertThat(other.resolve("photos")).isEmptyDirectory();
         } finally {
             HostCommand.run("umount", other.toString());
         }

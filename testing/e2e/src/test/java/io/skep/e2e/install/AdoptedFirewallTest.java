@@ -48,9 +48,11 @@ final class AdoptedFirewallTest {
             host.shell("iptables-save >saved; ip6tables-save >saved6").expect();
 
             server.installClient();
-            assertThat(server.type(ComposeServer.ADOPT).replaceAll("\\s+", " "))
-                    .contains("-d 172.17.0.99/32", "relays the IPv6 clients of shop-admin-1, so");
+            server.type(ComposeServer.ADOPT);
             awaitSamePorts(host, "after the adoption");
+            assertThat(server.type(ComposeServer.ADOPT + " --project shop").replaceAll("\\s+", " "))
+                    .contains("relays the IPv6 clients of shop-admin-1, so");
+            awaitSamePorts(host, "as a stack");
 
             // The reload flushes DOCKER-USER, as it does under Docker.
             host.shell("ufw reload; systemctl restart fail2ban.service").expect();

@@ -171,12 +171,21 @@ final class ComposeServer implements AutoCloseable {
                 .expect();
     }
 
-    void assertOnSkep() {
+    /** Turns projects into stacks. They can share only a network of the cluster. */
+    void convert(String... projects) {
+        type("skep net create proxy");
+        for (String project : projects) {
+            type(ADOPT + " --project " + project);
+        }
+    }
+
+    /** For a host on which the adoption of an earlier release has turned all projects into stacks. */
+    void assertOnSkepWithoutCompose() {
         assertWhole("skepd");
     }
 
-    /** After {@code --keep-compose}, {@code docker.service} stands for the containers. */
-    void assertOnSkepWithCompose() {
+    /** After an adoption, {@code docker.service} stands for the containers. */
+    void assertOnSkep() {
         assertWhole("docker", "skepd");
         assertThat(host.shell("pgrep -cx dockerd").out().strip()).isEqualTo("0");
     }

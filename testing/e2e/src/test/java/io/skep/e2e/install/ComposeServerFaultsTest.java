@@ -35,6 +35,7 @@ final class ComposeServerFaultsTest {
             server.startAllApps("28");
             server.installClient();
             AdoptionCost cost = AdoptionCost.measure(server);
+            server.convert("proxy", "ledger", "notes");
             server.host.reboot();
             server.assertOnSkep();
 
@@ -67,7 +68,7 @@ final class ComposeServerFaultsTest {
             server.startAllApps("28");
             server.installClient(EarlierRelease.V0_5_0);
             server.type(ADOPT);
-            server.assertOnSkep();
+            server.assertOnSkepWithoutCompose();
             String version = "docker version --format '{{.Server.Version}} {{json .Server.Components}}'";
             assertThat(server.type(version)).contains(EarlierRelease.V0_5_0.version());
             String containers = server.containers();
@@ -80,15 +81,49 @@ final class ComposeServerFaultsTest {
             System.out.println("longest pauses during the upgrade: "
                     + server.downtimes(() ->
                             assertThat(server.type("skep cluster apply --yes")).contains(": upgraded")));
-            server.assertOnSkep();
+            server.assertOnSkepWithoutCompose();
             assertThat(direct).flatMap(ServerApp::takeFailures).isEmpty();
             assertThat(server.containers()).isEqualTo(containers);
             assertThat(server.type(version)).doesNotContain(EarlierRelease.V0_5_0.version());
             assertThat(server.type("skep cluster plan")).contains("No changes.");
 
             server.host.reboot();
-            server.assertOnSkep();
+            server.assertOnSkepWithoutCompose();
             leave(server);
+        }
+    }
+
+    @Test
+    void settlesTheStacksThatTheLastReleaseHasBegun() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvi")) {
+            server.startLightApps("28");
+            server.installClient(EarlierRelease.of("0.6.0"));
+            server.type("cp -a .local/share/skep-client earlier-client");
+            String earlier = "earlier-client/bin/" + ADOPT;
+            server.installClient();
+
+            server.killAt(": waiting for the apps", earlier);
+            server.type(UNDO);
+            server.assertOnDocker();
+
+            server.killAt(": waiting for the apps", earlier);
+            assertThat(server.type(ADOPT)).contains("has started them", "is adopted");
+            server.assertOnSkepWithoutCompose();
+            leave(server);
+        }
+    }
+
+    @Test
+    void beginsAgainIfTheLastReleaseHasNotStartedAllStacks() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvh")) {
+            server.startLightApps("28");
+            server.installClient(EarlierRelease.of("0.6.0"));
+            server.killAt(": starting the apps", ADOPT);
+
+            server.installClient();
+            assertThat(server.type(ADOPT)).contains("first returns to Docker", "is adopted");
+            server.assertOnSkep();
+            assertThat(server.type("skep service ls -q")).isEmpty();
         }
     }
 
@@ -156,8 +191,6 @@ final class ComposeServerFaultsTest {
                     ADOPT,
                     "replacing Docker",
                     "creating the cluster",
-                    "creating the networks",
-                    "starting the apps",
                     "waiting for the apps",
                     "adding it to",
                     "completing the setup");
@@ -186,7 +219,7 @@ final class ComposeServerFaultsTest {
             server.assertOnDocker();
             server.cutPowerAt(": replacing Docker", "! " + DOCKER_HAS_LIBRARY, ADOPT);
             server.assertOnDocker();
-            server.cutPowerAt(": starting the apps", "docker ps | grep _web", ADOPT);
+            server.cutPowerAt(": creating the cluster", "true", ADOPT);
             server.type(ADOPT);
             server.host.losePower();
             server.assertOnSkep();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The owner of a server with Compose projects moves it into Skep with two commands, and back with one. */
+/** The owner of a server with Compose projects moves it into Skep, turns projects into stacks, and moves it back. */
 @Tag("privileged")
 @Tag("slow")
 @ExtendWith(FailureDiagnostics.class)
@@ -33,7 +33,7 @@ final class ComposeServerTest {
             String before = server.host.shell(HOST_STATE).expect() + server.containers();
 
             assertThat(server.type("skep cluster adopt --dry-run"))
-                    .contains("notes", "photos", "wiki", "GREETING", "paste", "archive", "counter");
+                    .contains("notes", "photos", "wiki", "paste", "archive", "counter");
             assertThat(server.host.shell(HOST_STATE).expect() + server.containers())
                     .isEqualTo(before);
 
@@ -48,6 +48,12 @@ final class ComposeServerTest {
                     .as("a backup of Docker's directory")
                     .contains("library/_data/pictures/100");
 
+            assertThat(server.type("skep stack ls")).doesNotContain("notes", "photos", "wiki");
+            server.convert("notes", "wiki", "paste", "archive");
+            server.assertOnSkep();
+            assertThat(server.type("skep stack ls"))
+                    .contains("notes", "wiki", "paste", "archive")
+                    .doesNotContain("photos");
             String adopted = server.containers();
             server.type("sudo systemctl start docker || true; docker ps; cd apps/notes; skep compose up -d");
             server.assertOnSkep();
@@ -80,6 +86,7 @@ final class ComposeServerTest {
         docker compose up -d
         docker exec photos-web-1 rm /data/video""");
             server.type(ComposeServer.ADOPT);
+            server.convert("notes", "photos", "wiki", "paste", "archive", "front");
             String files =
                     "cd ~pi/apps; stat -c '%n %U %a' . */compose.yaml front/{,.env,index.html}; cat */compose.yaml";
             String before = server.host.shell(files).expect();
@@ -91,7 +98,7 @@ final class ComposeServerTest {
                     .containsPattern("photos +yes +yes +1 ")
                     .containsPattern("notes +yes +yes +1 ")
                     .containsPattern("front +yes ")
-                    .containsPattern("counter +no ");
+                    .containsPattern("counter +yes ");
             Map<Integer, String> rows = Map.of(
                     8002,
                     server.app("notes").get("rows"),
@@ -115,7 +122,7 @@ final class ComposeServerTest {
                                             .formatted(fresh.directory()),
                                     _ -> false)
                             .expect())
-                    .contains("Project counter has no backup", "All apps in the backup answer")
+                    .contains("All apps in the backup answer")
                     .doesNotContain("WARNING");
 
             String fetch = "curl -fsS --noproxy '*' --max-time 5 127.0.0.1:";

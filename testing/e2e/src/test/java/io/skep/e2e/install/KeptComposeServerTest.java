@@ -1,5 +1,6 @@
 package io.skep.e2e.install;
 
+import static io.skep.e2e.install.ComposeServer.ADOPT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("slow")
 @ExtendWith(FailureDiagnostics.class)
 final class KeptComposeServerTest {
-    private static final String ADOPT = ComposeServer.ADOPT + " --keep-compose";
+
     private static final String OWNERS_FILES =
             "find ~pi/apps /etc/cron.daily /etc/systemd/system/clock.service -type f ! -name rows | sort | xargs sha256sum";
     private static final String RUN = "server/owner run";
@@ -43,13 +44,13 @@ final class KeptComposeServerTest {
             String files = server.host.shell(OWNERS_FILES).expect();
 
             System.out.println("down during the swap: " + server.downtimes(() -> server.type(ADOPT)));
-            server.assertOnSkepWithCompose();
+            server.assertOnSkep();
             Await.untilPrints(
                     () -> server.host.followAsUser("skep app ls", _ -> false), "photos", "torrent", "counter");
             results.put("after the swap", differences(server, RUN, expected));
 
             server.host.reboot();
-            server.assertOnSkepWithCompose();
+            server.assertOnSkep();
             results.put("after a boot", differences(server, RUN, expected));
 
             System.out.println(
@@ -102,7 +103,7 @@ final class KeptComposeServerTest {
             // A unit that requires docker.service has stopped with it.
             host.shell("systemctl start clock.service").expect();
             Await.untilContains(server::containers, "/clock ");
-            server.assertOnSkepWithCompose();
+            server.assertOnSkep();
             assertThat(host.shell("docker exec torrent-web-1 cat /data/rows").expect())
                     .isEqualTo("debian.iso");
         }
@@ -127,7 +128,7 @@ final class KeptComposeServerTest {
             server.assertOnDocker();
 
             server.cutPowerAt(": creating the cluster", "true", ADOPT);
-            server.assertOnSkepWithCompose();
+            server.assertOnSkep();
             server.type(ADOPT);
             assertThat(differences(server, RUN, expected))
                     .as("after two power cuts")

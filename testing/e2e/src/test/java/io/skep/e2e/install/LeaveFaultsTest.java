@@ -52,6 +52,7 @@ final class LeaveFaultsTest {
             server.startLightApps("28");
             server.installClient();
             server.type(ComposeServer.ADOPT);
+            server.convert("notes");
             DebianHost worker = server.addHosts(2).getFirst();
             server.type("skep cluster add --yes srvl2 --role worker\n" + DEPLOY);
             ServerApp shop = new ServerApp("shop", server.host.address(), 8010, "1 none");

@@ -49,14 +49,14 @@ final class RemoteRecoveryTest {
     @Test
     void bringsBackTheStacksOfAnAdoption() throws IOException {
         try (ComposeServer server = new ComposeServer("nass")) {
-            recover(server, ComposeServer.ADOPT);
+            recover(server, "proxy", "ledger", "notes", "photos", "wiki", "paste", "archive", "diary");
         }
     }
 
     @Test
     void bringsBackProjectsThatComposeFindsUpToDate() throws IOException {
         try (ComposeServer server = new ComposeServer("nasp")) {
-            DebianHost fresh = recover(server, ComposeServer.ADOPT + " --keep-compose");
+            DebianHost fresh = recover(server);
 
             String tools = System.getProperty("skep.newer.docker");
             String before = fresh.shell(tools + CONTAINERS).expect();
@@ -69,7 +69,7 @@ final class RemoteRecoveryTest {
         }
     }
 
-    private static DebianHost recover(ComposeServer server, String adopt) {
+    private static DebianHost recover(ComposeServer server, String... stacks) {
         server.startAllApps("28");
         String image = server.host.directory() + "/sqlite.tar";
         Shell.run(server.lab.network().tool(), "image", image, "--with", "/usr/bin/sqlite3", "sqlite:1")
@@ -77,7 +77,10 @@ final class RemoteRecoveryTest {
         server.host.shell("docker load --input " + image).expect();
         server.type(DIARY);
         server.installClient();
-        server.type("docker exec photos-web-1 sh -c 'rm -r /data/video /data/pictures/???*'; " + adopt);
+        server.type("docker exec photos-web-1 sh -c 'rm -r /data/video /data/pictures/???*'; " + ComposeServer.ADOPT);
+        if (stacks.length > 0) {
+            server.convert(stacks);
+        }
 
         DebianHost nas = server.addHosts(3).getFirst();
         String repository = "RESTIC_PASSWORD=password skep %s --repository sftp:pi@" + nas.address()

@@ -1,16 +1,15 @@
 package io.skep.provision.adopt;
 
-import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.adopt.AdoptionRequest;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.DockerSnapshot;
 import io.skep.provision.apply.HostTasks;
+import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,20 +21,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Leaves the projects of a host to Docker Compose. The host's own switch carries all containers over, and starts them.
  */
-public final class KeptComposeAdopter implements WorkloadAdopter {
-    static final String NAME = "kept";
-
+final class KeptProjects {
     private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
-    @Override
-    public String name() {
-        return NAME;
-    }
+    private KeptProjects() {}
 
-    @Override
-    public Plan plan(Source source) throws IOException {
-        DockerSnapshot docker = source.docker();
-        List<Finding> findings = new ArrayList<>(ContainerAdopter.runningCommands(docker));
+    /** Finds all that could be rejected later. {@code manager} is null if there is no cluster yet. */
+    static List<Finding> review(RootShell shell, DockerSnapshot docker, @Nullable ApiClient manager)
+            throws IOException {
+        List<Finding> findings = new ArrayList<>(runningCommands(docker));
         docker.projects()
                 .forEach((name, containers) -> findings.add(AdoptionFindings.ofProject(
                         name,
@@ -55,23 +49,28 @@ public final class KeptComposeAdopter implements WorkloadAdopter {
                                 + " needs a plugin; replace it with a bridge, macvlan or ipvlan network"));
             }
         }
-        findings.addAll(new FirewallReview(source.shell().run(FirewallReview.SCRIPT, Map.of(), READ_TIMEOUT))
+        findings.addAll(new FirewallReview(shell.run(FirewallReview.SCRIPT, Map.of(), READ_TIMEOUT))
                 .ofContainers(docker.containers()));
-        ApiClient manager = source.manager();
+
         if (manager != null) {
             checkCluster(docker, manager, findings);
         }
-        return new Plan(
-                findings, Map.of("Request", new AdoptionRequest(List.of(), List.of(), Map.of(), false, true).json()));
+        return findings;
+    }
+
+    private static List<Finding> runningCommands(DockerSnapshot docker) {
+        return docker.plainContainers().stream()
+                .filter(container -> DockerSnapshot.isOneOff(container) && DockerSnapshot.isRunning(container))
+                .map(
+                        container -> AdoptionFindings.blocker(
+                                FindingCode.ADOPTION_CONTAINER_UNSUPPORTED,
+                                "container " + DockerSnapshot.name(container)
+                                        + " runs a one-off command of Compose, which can be neither interrupted nor repeated safely; wait for it, or stop it"))
+                .toList();
     }
 
     private static void checkCluster(DockerSnapshot docker, ApiClient manager, List<Finding> findings)
             throws IOException {
-        if (manager.call(ClusterRoutes.FEATURES.at()).level() < SkepLabel.PROJECTS.level()) {
-            findings.add(AdoptionFindings.blocker(
-                    FindingCode.ADOPTION_HOST_UNSUPPORTED,
-                    "the cluster's managers do not know projects; upgrade them with skep cluster apply"));
-        }
         List<JsonView> services = manager.list("/services");
         services.stream()
                 .map(service -> service.text("Spec", "Labels", StackLabels.NAMESPACE))
@@ -89,7 +88,7 @@ public final class KeptComposeAdopter implements WorkloadAdopter {
                 String published = port.number("PublishedPort") + "/" + port.text("Protocol");
                 docker.containers().stream()
                         .filter(container -> port.text("PublishMode").equals("ingress")
-                                && AdoptionReview.ports(container).contains(published))
+                                && ports(container).contains(published))
                         .forEach(container -> findings.add(AdoptionFindings.blocker(
                                 FindingCode.ADOPTION_NETWORK_UNSUPPORTED,
                                 DockerSnapshot.name(container) + " publishes " + published + ", which service "
@@ -98,28 +97,33 @@ public final class KeptComposeAdopter implements WorkloadAdopter {
         }
     }
 
-    @Override
-    public void start(Target target, JsonView saved) {
-        // They already run.
+    /** Returns the ports that a container publishes on all addresses, such as {@code 80/tcp}. */
+    private static List<String> ports(JsonView container) {
+        return container.members("HostConfig", "PortBindings").entrySet().stream()
+                .flatMap(port -> port.getValue().list().stream()
+                        .filter(binding -> binding.text("HostIp").matches("|0\\.0\\.0\\.0|::")
+                                && binding.text("HostPort").matches("[1-9]\\d*"))
+                        .map(binding -> port.getKey().replaceFirst("^\\d+", binding.text("HostPort"))))
+                .toList();
     }
 
-    @Override
-    public void finish(Target target, JsonView saved) throws IOException {
-        String path = "/nodes/" + target.nodeId();
+    /** Lets the cluster back up the projects of a node. */
+    static void approve(ApiClient manager, String nodeId, Duration timeout) throws IOException {
+        String path = "/nodes/" + nodeId;
         // The node changes while it reports its state.
-        HostTasks.await(target.timeout(), () -> {
-            JsonView node = target.manager().get(path);
+        HostTasks.await(timeout, () -> {
+            JsonView node = manager.get(path);
             Map<String, String> labels = node.texts("Spec", "Labels");
             labels.put(SkepLabel.PROJECTS.key(), "approved");
             Map<String, @Nullable Object> spec = node.fields("Spec");
             spec.put("Labels", labels);
-            target.manager().post(path + "/update?version=" + node.number("Version", "Index"), spec);
+            manager.post(path + "/update?version=" + node.number("Version", "Index"), spec);
             return "";
         });
     }
 
-    @Override
-    public JsonView successor(JsonView container, List<JsonView> running, JsonView saved) {
+    /** Returns the container among {@code running} that replaces one of Docker's, or an empty view. */
+    static JsonView successor(JsonView container, List<JsonView> running) {
         JsonView named = AdoptionRollback.withSameName(container, running);
         // A service of systemd may have run it again, under a generated name.
         return named.has("Id") || !container.flag("HostConfig", "AutoRemove")
@@ -128,10 +132,5 @@ public final class KeptComposeAdopter implements WorkloadAdopter {
                         .filter(other -> other.text("Image").equals(container.text("Config", "Image")))
                         .findFirst()
                         .orElse(JsonView.EMPTY);
-    }
-
-    @Override
-    public void remove(ApiClient manager, DockerSnapshot docker, JsonView saved) {
-        // The cluster has only the node.
     }
 }

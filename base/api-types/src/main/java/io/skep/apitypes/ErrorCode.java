@@ -30,8 +30,6 @@ public enum ErrorCode {
     NO_LEADER,
     /** The object has changed since the given version. Read it again, and repeat the update. */
     VERSION_CONFLICT,
-    /** A manager runs a release that lacks the feature. */
-    MANAGER_TOO_OLD,
     /** The join timed out, and continues in the background. */
     JOIN_PENDING,
     /** Another operation is at work on the same data. Repeat the request when that has ended. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The body of every error.
  *
  * @param message what failed, why, and how to fix it; for people, and may change
- * @param code for programs; absent before 0.5, and on Docker's endpoints unless it says more than the status
+ * @param code for programs; absent on Docker's endpoints unless it says more than the status
  */
 public record ErrorResponse(
         @JsonName("message") String message,
@@ -32,6 +32,6 @@ public record ErrorResponse(
 
     /** Returns the code, also if the peer sent none. */
     public ErrorCode codeFor(int status) {
-        return code != null ? code : requireNonNullElse(OlderPeerErrors.codeOf(message), ErrorCode.ofStatus(status));
+        return code != null ? code : requireNonNullElse(DockerErrors.codeOf(message), ErrorCode.ofStatus(status));
     }
 }

@@ -3,7 +3,7 @@
  * {@code *Routes} and a record for each request and response. The OpenAPI file and the reference are generated from
  * these and their Javadoc.
  *
- * <p>Start with {@link ApiRoute}, {@link RouteCall}, {@link ErrorCode} and {@link OlderPeerErrors}.
+ * <p>Start with {@link ApiRoute}, {@link RouteCall}, {@link ErrorCode} and {@link DockerErrors}.
  */
 @NullMarked
 package io.skep.apitypes;

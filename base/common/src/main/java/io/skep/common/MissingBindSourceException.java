@@ -5,7 +5,7 @@ public final class MissingBindSourceException extends Exception {
     private final String path;
 
     private MissingBindSourceException(String path) {
-        // Docker Engine's message, which managers before 0.5.0 match.
+        // Docker Engine's message.
         super("invalid mount config for type \"bind\": bind source path does not exist: " + path);
         this.path = path;
     }

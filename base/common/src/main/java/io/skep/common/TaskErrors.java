@@ -1,14 +1,11 @@
 package io.skep.common;
 
-/** The phrases in a task's error that managers and clients before 0.5.0 match, so they must not change. */
+/** The phrases in a task's error that several modules use. */
 public final class TaskErrors {
     /** Matches Docker Engine's message. */
     public static final String UNHEALTHY = "dockerexec: unhealthy container";
 
-    /**
-     * Starts the error of a task that goes on although its health check has never passed. Leaders before 0.5.0 match
-     * it.
-     */
+    /** Starts the error of a task that goes on although its health check has never passed. */
     public static final String NOT_HEALTHY_YET = "waiting for its health check to pass";
 
     public static final String OUT_OF_MEMORY = "out of memory: the kernel killed a process of the container";

@@ -20,6 +20,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.util.ReferenceCountUtil;
 import io.skep.apitypes.WaitNotices;
+import io.skep.common.SupportedReleases;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -72,7 +73,9 @@ public final class ApiExchange {
             throws UnreachableException {
         FullHttpRequest request = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.valueOf(method), path, Unpooled.wrappedBuffer(body));
-        request.headers().set(HttpHeaderNames.HOST, "engine");
+        request.headers()
+                .set(HttpHeaderNames.HOST, "engine")
+                .set(SupportedReleases.LEVEL_HEADER, SupportedReleases.LEVEL);
         if (body.length > 0) {
             request.headers().set(HttpHeaderNames.CONTENT_TYPE, type).set(HttpHeaderNames.CONTENT_LENGTH, body.length);
         }

@@ -13,6 +13,7 @@ import io.skep.apitypes.WaitNotices;
 import io.skep.apitypes.WideningHeader;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.json.QueryParameters;
+import io.skep.common.SupportedReleases;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
@@ -86,7 +87,10 @@ public record ApiRequest(
         FullHttpRequest request = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.valueOf(method), path, Unpooled.wrappedBuffer(body));
         try {
-            request.headers().set(HttpHeaderNames.HOST, "engine").set(WaitNotices.REQUEST_HEADER, 1);
+            request.headers()
+                    .set(HttpHeaderNames.HOST, "engine")
+                    .set(WaitNotices.REQUEST_HEADER, 1)
+                    .set(SupportedReleases.LEVEL_HEADER, SupportedReleases.LEVEL);
             if (!contentType.isEmpty()) {
                 request.headers()
                         .set(HttpHeaderNames.CONTENT_TYPE, contentType)

@@ -2,6 +2,7 @@ package io.skep.control;
 
 import io.skep.common.label.ShutdownRecord;
 import io.skep.control.cluster.DownWorkerReaper;
+import io.skep.control.cluster.FeatureLevelMigration;
 import io.skep.control.cluster.NetworkKeyRotator;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.RegistryExpiry;
@@ -154,7 +155,13 @@ final class LoopPhases {
      * replace or remove a task whose data is not recorded yet.
      */
     private List<Loop> bookkeeping() {
-        return List.of(slots, new RemovedServiceCleaner(state), new OneOffSupervisor(state), binds, data);
+        return List.of(
+                slots,
+                new RemovedServiceCleaner(state),
+                new OneOffSupervisor(state),
+                binds,
+                data,
+                new FeatureLevelMigration());
     }
 
     /** Precedes orchestration, which stops the tasks of a drained node unless they or their volumes are moving. */

@@ -181,7 +181,7 @@ class HostAwarenessTest {
                         .reasons())
                 .singleElement()
                 .asString()
-                .endsWith("proxy routes to a service with only internal networks need Skep with feature level 6");
+                .endsWith("proxy routes to a service with only internal networks need Skep");
     }
 
     private static Service.Builder proxied(String name, Network... networks) {
@@ -209,7 +209,7 @@ class HostAwarenessTest {
                         .getFirst()
                         .reasons())
                 .containsExactly("engine version too old: --memory-swap and --memory-swappiness"
-                        + " need Skep with feature level 2 or" + " Docker Engine 29");
+                        + " need Skep or Docker Engine 29");
 
         cluster.node(
                 "old", node -> node.getDescriptionBuilder().getEngineBuilder().setEngineVersion("29.0.0"));

@@ -28,15 +28,15 @@ class PortsAndAliasesTest {
     private static final String ALIASES = "io.skep.aliases";
 
     private final TestCluster cluster =
-            new TestCluster(1, node("oak", FeatureLevel.CURRENT), node("elm", FeatureLevel.VOLUMES));
+            new TestCluster(1, skep("oak"), ControlFixtures.node("elm").build());
 
-    private static Node node(String id, int level) {
+    private static Node skep(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
                 .setHostname(id)
-                .setFeatureLevel(level)
+                .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
-                .putLabels(SkepLabel.VERSION.key(), "0.2.0");
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
     }
 
@@ -168,7 +168,7 @@ class PortsAndAliasesTest {
         cluster.changeLeader();
         assertThat(missingAliases("oak")).containsExactly(id + "=other");
         assertThat(missingAliases("elm")).isEmpty();
-        cluster.node("elm", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT));
+        cluster.node("elm", node -> node.setDescription(skep("elm").getDescription()));
         assertThat(missingAliases("oak")).isEmpty();
         assertThat(aliases("elm")).containsExactly("www", "other");
 

@@ -1,6 +1,5 @@
 package io.skep.manager;
 
-import io.skep.apitypes.ErrorCode;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityConflict;
@@ -9,7 +8,6 @@ import io.skep.control.data.activity.ActivityLeases;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.ActivityLease;
 import io.skep.wire.ActivityLease.Phase;
 import io.skep.wire.ChangeActivity;
@@ -26,8 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The requester's side of an activity's lease, which it renews until it is closed.
  *
- * <p>Where no lease can be stored, as with an older manager, it still waits for the other activities, but they do not
- * wait for it.
+ * <p>Where no lease can be stored, as on a full disk, it still waits for the other activities, but they do not wait for
+ * it.
  */
 public final class LeasedActivity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeasedActivity.class);
@@ -55,11 +53,6 @@ public final class LeasedActivity implements AutoCloseable {
     }
 
     private static String register(ClusterAccess cluster, Activity request, String nodeId) {
-        // Only the owner's commands raise the feature level, which rules out a downgrade.
-        if (request.automatic() && FeatureLevel.inUse(cluster.localState()) < FeatureLevel.DATA_ACTIVITIES) {
-            new Activities(cluster.read()).requireNotRefused(request);
-            return "";
-        }
         try {
             return send(
                     cluster,
@@ -67,8 +60,7 @@ public final class LeasedActivity implements AutoCloseable {
                             .setBegin(ActivityLeases.request(request).setNodeId(nodeId)));
         } catch (CommandException e) {
             // An operator's run gets no place in the queue; its task registers it.
-            if (e.errorCode() == ErrorCode.MANAGER_TOO_OLD
-                    || (e.code() == Code.PERMISSION_DENIED && request.kind() == ActivityKind.RUN)) {
+            if (e.code() == Code.PERMISSION_DENIED && request.kind() == ActivityKind.RUN) {
                 new Activities(cluster.read()).requireNotRefused(request);
                 return "";
             }

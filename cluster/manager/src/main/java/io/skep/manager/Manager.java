@@ -16,7 +16,6 @@ import io.skep.certs.swarm.PeerClock;
 import io.skep.common.NodeCondition;
 import io.skep.common.Timings;
 import io.skep.common.Timings.Operation;
-import io.skep.control.command.FeatureGate;
 import io.skep.control.command.NotificationCommands;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
@@ -431,12 +430,6 @@ public final class Manager implements ClusterAccess, AutoCloseable {
 
     @Override
     public CommandResult execute(Command command) {
-        // The leader checks too, unless its release predates feature levels.
-        try {
-            requireSupported(localState(), command);
-        } catch (CommandException _) {
-            requireSupported(read(), command);
-        }
         long startNanos = System.nanoTime();
         CompletableFuture<CommittedResult> answer = plane.execute(command);
         if (consensus.members().size() == 1) {
@@ -549,10 +542,6 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 .map(own -> "address changed from " + own.address() + " to " + settings.advertiseAddress()
                         + ", and no manager is reachable at " + String.join(", ", unreachable)
                         + ", so their addresses may have changed too");
-    }
-
-    private void requireSupported(ClusterState state, Command command) {
-        FeatureGate.require(state, members(), member -> member.nodeId().equals(consensus.selfId()), command);
     }
 
     private static <T> T await(CompletableFuture<T> answer) {

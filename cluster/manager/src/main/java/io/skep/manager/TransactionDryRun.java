@@ -4,18 +4,15 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.exposure.ExposureDiff;
 import io.skep.control.network.proxy.MovingNames;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
-import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import java.time.Instant;
@@ -59,12 +56,7 @@ final class TransactionDryRun implements DryRun {
 
     @Override
     public void expectServices(List<String> names) {
-        // With an older manager, the client deploys the services one by one.
-        if (state().nodes().values().stream()
-                .allMatch(node -> node.getRole() != NodeRole.MANAGER
-                        || NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS)) {
-            pending.addAll(names);
-        }
+        pending.addAll(names);
     }
 
     @Override

@@ -37,7 +37,7 @@ final class SnapshotCodec {
         }
         int level = FeatureLevel.inUse(state);
         SnapshotHeader.newBuilder()
-                .setFormat(level < FeatureLevel.REPORTED ? FORMAT : level)
+                .setFormat(level < FeatureLevel.FIRST_MARKED ? FORMAT : level)
                 .setVersion(state.version())
                 .setObjects(objects)
                 .build()
@@ -84,7 +84,7 @@ final class SnapshotCodec {
         if (header.getFormat() > FeatureLevel.CURRENT) {
             throw new IOException(FeatureLevel.tooNewMessage(header.getFormat()));
         }
-        if (header.getFormat() != FORMAT && header.getFormat() < FeatureLevel.REPORTED) {
+        if (header.getFormat() != FORMAT && header.getFormat() < FeatureLevel.FIRST_MARKED) {
             throw new IOException("unsupported snapshot format " + header.getFormat() + ": expected " + FORMAT);
         }
         ClusterState state = ClusterState.empty();

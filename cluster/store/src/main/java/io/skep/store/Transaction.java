@@ -174,7 +174,7 @@ public final class Transaction {
             Event<Cluster> cluster = event.as(Kind.CLUSTER);
             if (cluster != null) {
                 int level = FeatureLevel.recorded(cluster.after());
-                if (level >= FeatureLevel.REPORTED && level > FeatureLevel.recorded(cluster.before())) {
+                if (level >= FeatureLevel.FIRST_MARKED && level > FeatureLevel.recorded(cluster.before())) {
                     log.addChanges(LogChange.newBuilder().setFeatureLevel(level));
                 }
             }

@@ -39,7 +39,7 @@ final class FeatureLevelTest {
 
     @Test
     void theLevelInUseSurvivesLogAndSnapshot() throws IOException {
-        for (int level = FeatureLevel.FIRST; level <= FeatureLevel.CURRENT; level++) {
+        for (int level = 1; level <= FeatureLevel.CURRENT; level++) {
             assertThat(FeatureLevel.inUse(replayed(level).state())).isEqualTo(level);
             assertThat(FeatureLevel.inUse(restored(level))).isEqualTo(level);
         }
@@ -51,11 +51,5 @@ final class FeatureLevelTest {
 
         assertThatThrownBy(() -> replayed(newer)).hasMessageContaining("the cluster uses feature level " + newer);
         assertThatThrownBy(() -> restored(newer)).hasMessageContaining("the cluster uses feature level " + newer);
-    }
-
-    @Test
-    void olderLevelsStayReadableByOlderReleases() {
-        assertThat(raise(FeatureLevel.ACCESS_AND_REGISTRY).toLog().getChangesList())
-                .noneMatch(change -> change.hasFeatureLevel());
     }
 }

@@ -5,14 +5,12 @@ import io.skep.common.network.Subnet;
 import io.skep.control.cluster.GossipAnnouncements;
 import io.skep.control.cluster.GossipPresence;
 import io.skep.control.model.CommandException;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.RandomIds;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.ReportSessions;
@@ -67,9 +65,7 @@ final class GossipMonitor {
         ClusterState state = cluster.localState();
         String selfId = node.status().nodeId();
         List<Member> managers = cluster.members();
-        if (managers.stream().noneMatch(each -> each.leader() && each.nodeId().equals(selfId))
-                || !managers.stream()
-                        .allMatch(each -> storesTheStatus(state.nodes().get(each.nodeId())))) {
+        if (managers.stream().noneMatch(each -> each.leader() && each.nodeId().equals(selfId))) {
             presence.reset();
             announcements.reset();
             return;
@@ -96,10 +92,6 @@ final class GossipMonitor {
                             .putAllUnannounced(unannounced))
                     .build());
         }
-    }
-
-    private static boolean storesTheStatus(@Nullable Node manager) {
-        return manager != null && NodeCapabilities.featureLevel(manager) >= FeatureLevel.APPLICATIONS;
     }
 
     /** Clears the previous leader's marks, because a leader that does not gossip would never see those nodes return. */

@@ -39,7 +39,7 @@ public final class FeatureLevelFile {
                     Files.readString(file, StandardCharsets.ISO_8859_1).strip());
         } catch (NoSuchFileException | NumberFormatException _) {
             // The Raft log has the level too, and a manager that is too old stops there.
-            return FeatureLevel.FIRST;
+            return 0;
         }
     }
 }

@@ -46,10 +46,9 @@ final class MountClassificationTest {
             // Who may mount it?
             "PrivilegedVolumes",
             "ServicePolicy",
-            // Is the spec valid, and which feature level does it need?
+            // Is the spec valid?
             "AdoptionCheck",
             "BackupLabels",
-            "FeatureGate",
             "ServiceTemplateValidator",
             "ServiceValidation",
             "ShippedFileLabels",

@@ -37,8 +37,6 @@ public record PendingChange(List<Node> pending, List<Certificate> certificates) 
         NODE_DOWN,
         /** The node is not responding. */
         NODE_UNREACHABLE,
-        /** The node's release cannot confirm a setting. */
-        NODE_TOO_OLD,
         /** The leader has not issued the certificate yet. */
         ISSUING,
         /** The certificate is being ordered from the ACME CA. */

@@ -16,10 +16,12 @@ public record TaskWait(WaitingReason reason, String subject, String text) {
         this(reason, "", text);
     }
 
-    /** Reads a peer's reason, whose code is empty if that is a Docker Engine or a Skep before 0.5.0. */
+    /** Reads a peer's reason, whose code is empty if that is a Docker Engine . */
     public static TaskWait of(String code, String subject, String text) {
         return code.isEmpty()
-                ? OlderPeerReasons.parseWait(text)
+                ? new TaskWait(
+                        text.startsWith("no suitable node") ? WaitingReason.NO_SUITABLE_NODE : WaitingReason.UNKNOWN,
+                        text)
                 : new TaskWait(Objects.requireNonNull(JsonEnums.find(WaitingReason.class, code)), subject, text);
     }
 
@@ -29,7 +31,7 @@ public record TaskWait(WaitingReason reason, String subject, String text) {
 
     /** Returns whether the wait may well end soon. */
     public boolean isTemporary() {
-        return reason == WaitingReason.UNKNOWN ? OlderPeerReasons.isTemporary(text) : reason.isTemporary();
+        return reason == WaitingReason.UNKNOWN ? text.startsWith("wait") : reason.isTemporary();
     }
 
     /** Returns the text as a clause that follows a task's name. */

@@ -92,15 +92,6 @@ public final class LocalVolumeCalls {
             .takesBytes("application/x-protobuf")
             .returns(FormerVersion.class);
 
-    /**
-     * Like {@link #REPLACE_FILE}, for peers before 0.5: leaves the former version in the volume, and returns its path.
-     */
-    public static final ApiRoute<LocalFileQuery, None, None> RESTORE_FILE = ApiRoute.of(
-                    "POST", "/skep/local-volumes/{name}/files/restore")
-            .withQuery(LocalFileQuery.class)
-            .takesBytes("application/x-protobuf")
-            .returnsBytes("text/plain");
-
     private LocalVolumeCalls() {}
 
     /**

@@ -8,7 +8,6 @@ import io.skep.cli.volume.PeriodicProgress;
 import io.skep.common.Times;
 import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;
 import io.skep.store.view.DisplayFormat;
@@ -376,12 +375,6 @@ final class SurvivorPlan {
                     notes.add("Project " + project.getName() + " stays on " + DisplayFormat.name(node)
                             + ": it has no copy, and no backup that this node could use.");
                 }
-            }
-            if (!status.quorum()
-                    && node.getRole() == NodeRole.MANAGER
-                    && node.getDescription().getFeatureLevel() < FeatureLevel.SAFEGUARDS) {
-                notes.add(DisplayFormat.name(node) + " runs an older Skep, which would keep running the apps."
-                        + " Before you connect it again, run there: skep swarm leave --force");
             }
         }
         Set<String> known = state.volumes().values().stream()

@@ -1,5 +1,6 @@
 package io.skep.cli.engine;
 
+import io.skep.common.SupportedReleases;
 import io.skep.http.ApiExchange;
 import io.skep.http.EngineConnection;
 import io.skep.http.SocketEngineConnection;
@@ -26,6 +27,12 @@ final class EndpointDialer {
     private final ClientPrograms programs;
     private final Duration timeout;
 
+    static final class OlderDaemonException extends IOException {
+        OlderDaemonException(String message) {
+            super(message);
+        }
+    }
+
     EndpointDialer(ClientPrograms programs, Duration timeout) {
         this.programs = programs;
         this.timeout = timeout;
@@ -34,7 +41,7 @@ final class EndpointDialer {
     /**
      * Connects, and pings the daemon over TLS and ssh, where a failed login shows only at the first read.
      *
-     * @param alwaysPing detects a hung daemon, for which the kernel still accepts connections
+     * @param alwaysPing detects a hung daemon, for which the kernel still accepts connections, and one that is too old
      */
     EngineConnection dial(DaemonAddress address, DaemonEndpoint endpoint, boolean alwaysPing) throws IOException {
         EngineConnection connection = open(address, endpoint);
@@ -47,6 +54,7 @@ final class EndpointDialer {
             reusable = connection.within(process ? timeout.multipliedBy(LOGIN_TIMEOUT_FACTOR) : timeout, () -> {
                 ApiExchange ping = ApiExchange.send(connection, "GET", "/_ping", "", new byte[0]);
                 var _ = ping.readBody(PING_BYTES_MAX);
+                requireSupported(ping, endpoint);
                 return ping.isReusable();
             });
         } finally {
@@ -55,6 +63,14 @@ final class EndpointDialer {
             }
         }
         return reusable ? connection : open(address, endpoint);
+    }
+
+    /** Skep names its own version where Docker Engine does. */
+    private static void requireSupported(ApiExchange ping, DaemonEndpoint endpoint) throws OlderDaemonException {
+        if (SupportedReleases.isTooOld(ping.head().headers().get("Server", "").replace("Docker/", ""))) {
+            throw new OlderDaemonException(SupportedReleases.refusal("the daemon at " + endpoint.host())
+                    + ", with the client of that version");
+        }
     }
 
     private EngineConnection open(DaemonAddress address, DaemonEndpoint endpoint) throws IOException {

@@ -22,6 +22,8 @@ final class FailoverDialer implements EngineConnection.Dialer {
     /** The preferred one is first. */
     private volatile List<DaemonEndpoint> endpoints;
 
+    private volatile boolean hasResponded;
+
     FailoverDialer(List<DaemonEndpoint> endpoints, ClientPrograms programs, Consumer<String> notices) {
         this.endpoints = endpoints;
         this.programs = programs;
@@ -37,11 +39,14 @@ final class FailoverDialer implements EngineConnection.Dialer {
         for (DaemonEndpoint endpoint : candidates) {
             DaemonAddress address = DaemonAddress.parse(endpoint.host());
             try {
-                EngineConnection connection = dialer.dial(address, endpoint, several);
+                EngineConnection connection = dialer.dial(address, endpoint, several || !hasResponded);
+                hasResponded = true;
                 if (!failures.isEmpty()) {
                     prefer(endpoint, failures.getFirst());
                 }
                 return connection;
+            } catch (EndpointDialer.OlderDaemonException e) {
+                throw e;
             } catch (IOException e) {
                 failures.add(new DialFailure(endpoint, address, e));
             }

@@ -2,8 +2,6 @@ package io.skep.cli.volume;
 
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.http.ApiClient;
-import io.skep.http.ManagerFeatures;
-import io.skep.store.FeatureLevel;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -64,9 +62,6 @@ public final class PeriodicOptions {
     }
 
     public ProtectionRequest request(ApiClient api, @Nullable String method) throws IOException {
-        if (pause != null) {
-            ManagerFeatures.require(api, FeatureLevel.SAFEGUARDS, "choosing when the app is paused");
-        }
         return new ProtectionRequest(method, every, standby, directory, acceptedLoss, pause, project);
     }
 }

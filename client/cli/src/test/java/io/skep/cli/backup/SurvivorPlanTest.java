@@ -142,14 +142,4 @@ final class SurvivorPlanTest {
         assertThat(plan().lostNames()).isEqualTo("ash, oak");
         assertThat(volumes(plan(), Source.BACKUP)).containsExactly("shop_db");
     }
-
-    @Test
-    void warnsOfAManagerThatIsTooOldToYield() {
-        assertThat(plan().lines()).noneMatch(line -> line.contains("older Skep"));
-        Node.Builder old = node("oak", NodeRole.MANAGER);
-        old.getDescriptionBuilder().setFeatureLevel(FeatureLevel.DATA_ACTIVITIES);
-        state.put(Kind.NODE, old.build());
-
-        assertThat(plan().lines()).anyMatch(line -> line.startsWith("oak runs an older Skep"));
-    }
 }

@@ -80,7 +80,7 @@ final class ReplicaHealer {
             } else if (!comparable && !primaryChosen && !order.getPeerId().isEmpty()) {
                 enter(
                         Phase.FAILED,
-                        "its standby, which may have the intact copy, is not in sync or runs an older Skep;"
+                        "its standby, which may have the intact copy, is not in sync ;"
                                 + " wait for it, or choose the owner's copy with --from");
             } else if (checking) {
                 return check(health, inSync);

@@ -5,7 +5,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
@@ -20,8 +19,7 @@ import java.util.function.BiPredicate;
 
 /**
  * Decides from periodic samples of the leader's gossip which running tasks are not announced there. It judges only the
- * nodes that do not observe their own tasks: Docker Engines and earlier Skep releases. It lists at most
- * {@value #PER_NODE_MAX} tasks of a node.
+ * nodes that do not observe their own tasks: Docker Engines. It lists at most {@value #PER_NODE_MAX} tasks of a node.
  *
  * <p>Not thread-safe.
  */
@@ -68,9 +66,7 @@ public final class GossipAnnouncements {
 
     private static List<UnannouncedTasks.Entry> missing(
             ClusterState state, Node node, BiPredicate<String, InetAddress> isUnannounced) {
-        if (!Nodes.isReady(node)
-                || node.getStatus().getMissingFromGossip()
-                || NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS) {
+        if (!Nodes.isReady(node) || node.getStatus().getMissingFromGossip() || NodeCapabilities.isSkep(node)) {
             return List.of();
         }
         return state.tasksOfNode(node.getId()).stream()

@@ -1,15 +1,16 @@
 package io.skep.control.cluster;
 
+import io.skep.common.SupportedReleases;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.OlderNodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Shutdowns;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -154,7 +155,7 @@ public final class NodeLiveness implements Loop {
         if (node == null || connected == null || !Nodes.isReady(node)) {
             return false;
         }
-        return NodeCapabilities.featureLevel(node) >= FeatureLevel.VOLUMES
+        return NodeCapabilities.isSkep(node)
                 ? !node.getDescription().getRecoveringTasks()
                         && !node.getDescription().getUnconfirmedTasksList().contains(task.getId())
                 : !now.isBefore(connected.plus(REPORTED_AFTER));
@@ -349,7 +350,12 @@ public final class NodeLiveness implements Loop {
         }
         Node node = transaction.state().nodes().get(id);
         if (node != null && !Nodes.isDown(node)) {
-            setState(transaction, node, NodeStatus.State.DOWN, DOWN_MESSAGE);
+            // Its sessions are refused, so it has no other way to say why.
+            setState(
+                    transaction,
+                    node,
+                    NodeStatus.State.DOWN,
+                    OlderNodes.isOlder(node) ? SupportedReleases.refusal("it") : DOWN_MESSAGE);
         }
     }
 

@@ -7,13 +7,10 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.network.proxy.ProjectResolver;
 import io.skep.control.project.ProjectBackups;
-import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.BackupOutcome;
@@ -102,7 +99,7 @@ final class BackupCommands {
                     }
                 }
             }
-            case STEP_RESULT -> record(transaction.state(), backups, command.getStepResult(), now);
+            case STEP_RESULT -> record(backups, command.getStepResult(), now);
             case RUN_COMPLETED -> backups.setLastRun(command.getRunCompleted());
             case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
@@ -173,9 +170,7 @@ final class BackupCommands {
 
     private static void cancel(Transaction transaction, Instant now, ClusterBackups.Builder backups, String name) {
         if (name.isEmpty()) {
-            if (NodeCapabilities.managersSupport(transaction.state(), FeatureLevel.APPLICATIONS)) {
-                backups.setCancellations(backups.getCancellations() + 1);
-            }
+            backups.setCancellations(backups.getCancellations() + 1);
             transaction.state().volumes().values().stream()
                     .filter(BackupRecords::isBackingUp)
                     .toList()
@@ -200,8 +195,7 @@ final class BackupCommands {
         backups.setSettings(settings);
     }
 
-    private static void record(
-            ClusterState state, ClusterBackups.Builder backups, UpdateBackups.StepResult result, Instant now) {
+    private static void record(ClusterBackups.Builder backups, UpdateBackups.StepResult result, Instant now) {
         BackupOutcome.Builder outcome =
                 backups.getStepsOrDefault(result.getStep(), BackupOutcome.getDefaultInstance()).toBuilder()
                         .setError(result.getError());
@@ -210,9 +204,7 @@ final class BackupCommands {
             if (result.getStep().equals("state")) {
                 backups.clearApps().addAllApps(result.getAppsList());
             }
-            if (NodeCapabilities.managersSupport(state, FeatureLevel.APPLICATIONS)) {
-                outcome.setSuccesses(outcome.getSuccesses() + 1);
-            }
+            outcome.setSuccesses(outcome.getSuccesses() + 1);
         }
         backups.putSteps(result.getStep(), outcome.build());
     }

@@ -38,7 +38,6 @@ public final class CommandHandler {
     private static final Logger LOG = LoggerFactory.getLogger(CommandHandler.class);
 
     private final NodeLiveness liveness;
-    private final Supplier<List<Member>> members;
     private final ServiceCommands services;
     private final NodeCommands nodes;
     private final ClusterCommands cluster;
@@ -66,7 +65,6 @@ public final class CommandHandler {
     public CommandHandler(
             IdSource ids, NodeLiveness liveness, NodeVersions nodeVersions, Supplier<List<Member>> members) {
         this.liveness = liveness;
-        this.members = members;
         services = new ServiceCommands(ids);
         nodes = new NodeCommands(liveness, nodeVersions, members);
         networks = new NetworkCommands(ids);
@@ -109,14 +107,10 @@ public final class CommandHandler {
         CommandAuthorizer.require(transaction.state(), command);
         ActivityLeases.admit(transaction, command.getActivityId());
         StackLock.admit(transaction, now, command);
-        int level = FeatureGate.admit(transaction.state(), members, command);
-        CommandResult result =
-                dispatch(transaction, now, KeptImageVolumes.addTo(transaction.state(), command, planned));
-        FeatureGate.record(transaction, level);
-        return result;
+        return dispatch(transaction, now, KeptImageVolumes.addTo(transaction.state(), command, planned));
     }
 
-    /** Executes a command of a deployment, which its own lock does not stop and which has passed the feature gate. */
+    /** Executes a command of a deployment, which its own lock does not stop . */
     public void handleForUpdate(Transaction transaction, Instant now, Command command) {
         CommandAuthorizer.require(transaction.state(), command);
         var _ = dispatch(transaction, now, KeptImageVolumes.addTo(transaction.state(), command, true));

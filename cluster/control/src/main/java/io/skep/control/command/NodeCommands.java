@@ -13,6 +13,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.NodeVersions;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.OlderNodes;
 import io.skep.control.network.proxy.ProjectResolver;
 import io.skep.control.network.proxy.ProxyCommands;
 import io.skep.control.project.Project;
@@ -21,7 +22,6 @@ import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.store.view.DisplayFormat;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
@@ -70,6 +70,7 @@ final class NodeCommands {
             registered.getSpecBuilder().setAvailability(NodeSpec.Availability.ACTIVE);
         }
         registered.setDescription(description);
+        OlderNodes.requireSupported(registered.build());
         Optional<ReportedProjects> projects = Project.accepted(node, registered.build());
         projects.ifPresent(registered.getDescriptionBuilder()::setProjects);
         Node after = ProjectResolver.resolved(transaction, registered.build());
@@ -106,11 +107,8 @@ final class NodeCommands {
                     "node " + node.getId() + " cannot be promoted: it runs " + engineName(node)
                             + ", and only Skep nodes can be managers of this swarm");
         }
-        CommandException outdated = promoted
-                ? FeatureGate.rejectManager(state, DisplayFormat.name(node), NodeCapabilities.featureLevel(node))
-                : null;
-        if (outdated != null) {
-            throw outdated;
+        if (promoted) {
+            OlderNodes.requireSupported(node);
         }
         if (demoted) {
             requireQuorumWithout(state, node);

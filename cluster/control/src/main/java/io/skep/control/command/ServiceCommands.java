@@ -66,7 +66,7 @@ final class ServiceCommands {
             throw Lookups.invalidArgument();
         }
         ClusterState state = transaction.state();
-        ServiceSpec spec = ShippedRevisions.assign(state, now, checked(state, "", request.getSpec()));
+        ServiceSpec spec = checked(state, "", request.getSpec());
         checkReferences(state, spec);
         String name = spec.getAnnotations().getName();
         if (state.services().byName(name) != null) {
@@ -122,9 +122,7 @@ final class ServiceCommands {
         if (!request.hasSpec()) {
             throw Lookups.invalidArgument();
         }
-        ServiceSpec spec = ListOrder.keep(
-                ShippedRevisions.assign(state, now, checked(state, service.getId(), request.getSpec())),
-                service.getSpec());
+        ServiceSpec spec = ListOrder.keep(checked(state, service.getId(), request.getSpec()), service.getSpec());
         if (!spec.getAnnotations()
                 .getName()
                 .equals(service.getSpec().getAnnotations().getName())) {
@@ -182,8 +180,8 @@ final class ServiceCommands {
     }
 
     /** Validates and resolves a spec that only a one-off task of the service gets. */
-    static ServiceSpec checkedVariant(ClusterState state, Instant now, Service service, ServiceSpec given) {
-        ServiceSpec spec = ShippedRevisions.assign(state, now, checked(state, service.getId(), given));
+    static ServiceSpec checkedVariant(ClusterState state, Service service, ServiceSpec given) {
+        ServiceSpec spec = checked(state, service.getId(), given);
         checkReferences(state, spec);
         return spec;
     }

@@ -3,7 +3,6 @@ package io.skep.control.command;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -31,11 +30,11 @@ final class StateSharingCommands {
                 .map(id -> Lookups.require(transaction.state(), Kind.NODE, id))
                 .toList();
         for (Node node : nodes) {
-            if (NodeCapabilities.featureLevel(node) < FeatureLevel.SAFEGUARDS) {
+            if (!NodeCapabilities.isSkep(node)) {
                 throw new CommandException(
                         CommandException.Code.FAILED_PRECONDITION,
                         "node " + DisplayFormat.name(node)
-                                + " cannot keep the cluster state, which needs Skep 0.6.0 or newer; upgrade it");
+                                + " cannot keep the cluster state, because it runs Docker Engine; choose a Skep node");
             }
         }
         nodes.forEach(node -> transaction.put(

@@ -3,10 +3,8 @@ package io.skep.control.command;
 import com.google.protobuf.Timestamp;
 import io.skep.control.data.bind.BindSources;
 import io.skep.control.model.CommandResults;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.CommandResult;
@@ -39,36 +37,12 @@ final class TaskStatusCommands {
     CommandResult apply(Transaction transaction, Instant now, ReportTaskStatus report) {
         Timestamp appliedAt = ProtoTimes.timestamp(now);
         String manager = intern(report.getManagerId());
-        // The check reads all nodes, so it is made only for the few reports that need it.
-        boolean omitVolumes = hasAnonymousVolumes(report)
-                && !NodeCapabilities.managersSupport(transaction.state(), FeatureLevel.APPLICATIONS);
         for (NodeReport node : report.getNodesList()) {
             if (reportsOwnTasks(transaction, node)) {
-                apply(transaction, appliedAt, manager, omitVolumes ? withoutAnonymousVolumes(node) : node);
+                apply(transaction, appliedAt, manager, node);
             }
         }
         return CommandResults.empty();
-    }
-
-    private static boolean hasAnonymousVolumes(ReportTaskStatus report) {
-        for (NodeReport node : report.getNodesList()) {
-            for (TaskStatusUpdate update : node.getUpdatesList()) {
-                if (update.getStatus().getContainer().getAnonymousVolumesCount() > 0) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
-
-    private static NodeReport withoutAnonymousVolumes(NodeReport node) {
-        NodeReport.Builder report = node.toBuilder();
-        for (TaskStatusUpdate.Builder update : report.getUpdatesBuilderList()) {
-            if (update.getStatus().hasContainer()) {
-                update.getStatusBuilder().getContainerBuilder().clearAnonymousVolumes();
-            }
-        }
-        return report.build();
     }
 
     private static boolean reportsOwnTasks(Transaction transaction, NodeReport node) {

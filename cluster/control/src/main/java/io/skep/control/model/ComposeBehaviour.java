@@ -2,7 +2,6 @@ package io.skep.control.model;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Annotations;
 import io.skep.wire.HealthConfig;
@@ -152,8 +151,8 @@ public final class ComposeBehaviour {
     }
 
     /**
-     * Returns the task to send to a node. One that does not know its limit for a first start gets that as the start
-     * period of the service's health check. That of an image is unknown here, and may have a longer one.
+     * Returns the task to send to a node. A Docker Engine gets the limit for a first start as the start period of the
+     * service's health check. That of an image is unknown here, and may have a longer one.
      */
     public static Task forNode(Task task, @Nullable Node node) {
         HealthConfig check = task.getSpec().getContainer().getHealthcheck();
@@ -161,8 +160,7 @@ public final class ComposeBehaviour {
         if (check.getTestCount() < 2
                 || !appliesTo(task)
                 || node == null
-                || NodeCapabilities.featureLevel(node)
-                        >= (task.getJudged() ? FeatureLevel.DATA_ACTIVITIES : FeatureLevel.OBSERVED_APPS)
+                || NodeCapabilities.isSkep(node)
                 || ProtoTimes.duration(check.getStartPeriod()).compareTo(limit) >= 0) {
             return task;
         }

@@ -2,7 +2,6 @@ package io.skep.control.model;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.ListeningSocket;
@@ -199,7 +198,7 @@ public final class ExpectedPorts {
         Node node = state.nodes().get(task.getNodeId());
         return !task.getStatus().getContainer().hasReachability()
                 && node != null
-                && NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS
+                && NodeCapabilities.isSkep(node)
                 && now.isBefore(TaskStates.statusTime(task).plus(REPORT_WAIT));
     }
 

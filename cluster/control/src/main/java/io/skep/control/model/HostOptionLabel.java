@@ -72,10 +72,6 @@ public enum HostOptionLabel {
         return label.access().grant();
     }
 
-    int level() {
-        return label.level();
-    }
-
     public boolean isSetIn(HostOptions options) {
         FieldDescriptor field = HostOptions.getDescriptor().findFieldByNumber(fieldNumber);
         return (this == NETWORK_MODE && options.getNoNetwork())

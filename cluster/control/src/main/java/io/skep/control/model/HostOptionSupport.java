@@ -17,7 +17,7 @@ public final class HostOptionSupport {
     public static boolean fits(TaskSpec spec, Node node) {
         HostOptions options = spec.getContainer().getHostOptions();
         return (!spec.getContainer().hasHostOptions() || (understands(options, node) && hasDevices(options, node)))
-                && (hasLevel(node, SkepLabel.FILES.level()) || !shipsFiles(spec));
+                && (NodeCapabilities.isSkep(node) || !shipsFiles(spec));
     }
 
     /**
@@ -30,26 +30,20 @@ public final class HostOptionSupport {
                 && (os.isEmpty() || PlatformMatcher.allowsOs(spec.getPlacement().getPlatformsList(), os));
     }
 
-    private static boolean hasLevel(Node node, int level) {
-        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) >= level;
-    }
-
-    /** Docker Engines and older Skep nodes would run the task without the options. */
+    /** A Docker Engine would run the task without the options. */
     public static boolean understands(HostOptions options, Node node) {
-        int level = level(options);
-        return level == 0 || hasLevel(node, level);
+        return NodeCapabilities.isSkep(node) || !needsSkep(options);
     }
 
-    /** Returns the feature level that a node needs for the options, or 0 if a Docker Engine can run the task. */
-    public static int level(HostOptions options) {
-        int level = 0;
+    /** Returns whether a Docker Engine cannot run a task with the options. */
+    public static boolean needsSkep(HostOptions options) {
         for (HostOptionLabel option : HostOptionLabel.values()) {
             // The leader allocates fixed addresses like any other.
             if (option != HostOptionLabel.ADDRESSES && option.isSetIn(options)) {
-                level = Math.max(level, option.level());
+                return true;
             }
         }
-        return level;
+        return false;
     }
 
     /** Returns whether a mount of the task names a tree of shipped files. */

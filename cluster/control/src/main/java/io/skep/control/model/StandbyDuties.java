@@ -1,6 +1,5 @@
 package io.skep.control.model;
 
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.StandbyCheck;
@@ -17,7 +16,7 @@ public final class StandbyDuties {
     private StandbyDuties() {}
 
     public static boolean areCheckedBy(Node node) {
-        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES;
+        return NodeCapabilities.isSkep(node);
     }
 
     /** Returns a node's duty for any version of a service, or null. */

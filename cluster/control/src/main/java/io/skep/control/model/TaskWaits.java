@@ -34,7 +34,7 @@ public final class TaskWaits {
         return TaskEnd.of(reasonFor(code, text), code.getSubject(), text);
     }
 
-    /** An older leader or node changes the text without the code. */
+    /** Code that rewrites a status may change the text and keep the code. */
     private static String reasonFor(TaskReasonCode code, String text) {
         return code.getErrHash() == text.hashCode() ? code.getReason() : "";
     }

@@ -51,10 +51,9 @@ public enum WindowsLimit {
             case BOUND_PORTS -> container.getHostOptions().getBoundPortsCount() > 0;
             case HOST_OPTIONS ->
                 container.hasHostOptions()
-                        && HostOptionSupport.level(container.getHostOptions().toBuilder()
-                                        .clearBoundPorts()
-                                        .build())
-                                > 0;
+                        && HostOptionSupport.needsSkep(container.getHostOptions().toBuilder()
+                                .clearBoundPorts()
+                                .build());
             case PROXY_TO_INTERNAL ->
                 spec.getProxyPort() != 0
                         && networks.stream().anyMatch(NetworkSpec::getInternal)

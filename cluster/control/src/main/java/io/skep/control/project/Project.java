@@ -5,7 +5,6 @@ import io.skep.common.network.Subnet;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
@@ -65,7 +64,7 @@ public record Project(Node node, ReportedProject report) {
     public static Optional<ReportedProjects> accepted(Node before, Node after) {
         NodeDescription description = after.getDescription();
         if (!description.hasProjects()) {
-            boolean willReport = NodeCapabilities.featureLevel(after) >= FeatureLevel.SAFEGUARDS
+            boolean willReport = NodeCapabilities.isSkep(after)
                     && Nodes.withoutExecutor(after).isEmpty();
             return willReport && before.getDescription().hasProjects()
                     ? Optional.of(before.getDescription().getProjects())

@@ -9,7 +9,6 @@ import static io.skep.control.ControlFixtures.world;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
@@ -32,9 +31,7 @@ class NodeLivenessTest {
     private TestLeader leader = new TestLeader(world, ids(1));
 
     private static Node skep(String id) {
-        Node.Builder node = node(id);
-        node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
-        return node.build();
+        return ControlFixtures.runningSkep(node(id)).build();
     }
 
     private void report(String manager, List<String> live, List<String> lost) {

@@ -15,7 +15,6 @@ import io.skep.wire.GlobalJob;
 import io.skep.wire.GlobalService;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Node;
-import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -35,14 +34,16 @@ class HostOptionsTest {
 
     private final TestCluster cluster = new TestCluster(
             1,
-            skep("oak", FeatureLevel.CURRENT),
-            skep("elm", FeatureLevel.CURRENT, "/dev/dri", STICK),
-            skep("old", FeatureLevel.REPORTED),
+            skep("oak"),
+            skep("elm", "/dev/dri", STICK),
             ControlFixtures.node("docker").build());
 
-    private static Node skep(String id, int level, String... devices) {
+    private static Node skep(String id, String... devices) {
         Node.Builder node = ControlFixtures.node(id);
-        node.getDescriptionBuilder().setFeatureLevel(level).getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
+        node.getDescriptionBuilder()
+                .setFeatureLevel(FeatureLevel.CURRENT)
+                .getEngineBuilder()
+                .putLabels(SkepLabel.VERSION.key(), "1");
         node.getDescriptionBuilder().getDevicesBuilder().addAllNames(List.of(devices));
         return node.build();
     }
@@ -220,16 +221,6 @@ class HostOptionsTest {
     }
 
     @Test
-    void olderManagersPreventTheOptionsAndTheirGrants() {
-        cluster.node("old", node -> node.getSpecBuilder().setDesiredRole(NodeRole.MANAGER));
-        Command.Builder grant = Command.newBuilder();
-        grant.getUpdateAccessBuilder().getGrantBuilder().addAllowed("sysctl:*").addAllowed("privileged");
-
-        assertThat(create(spec("pid", "host"))).startsWith("the label io.skep.pid needs feature level 4");
-        assertThat(send(grant)).startsWith("--allow privileged needs feature level 4");
-    }
-
-    @Test
     void aTaskFollowsItsDevice() {
         create(spec("devices", STICK));
         assertThat(running()).extracting(Task::getNodeId).containsExactly("elm");
@@ -245,8 +236,7 @@ class HostOptionsTest {
         assertThat(why().rejections())
                 .extracting(group -> group.names() + " " + group.reasons().getFirst())
                 .anyMatch(line -> line.equals("[host-elm, host-oak] missing device " + STICK))
-                .anyMatch(line -> line.startsWith("[host-docker] a Docker Engine cannot apply"))
-                .anyMatch(line -> line.startsWith("[host-old] this Skep version cannot apply"));
+                .anyMatch(line -> line.startsWith("[host-docker] a Docker Engine cannot apply"));
         assertThat(why().hints()).anyMatch(hint -> hint.text().endsWith("(closest match: " + STICK + "2 on host-elm)"));
 
         cluster.node(

@@ -11,8 +11,9 @@ import static io.skep.control.ControlFixtures.world;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.label.SkepLabel;
+import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
+import io.skep.control.TestCluster;
 import io.skep.control.TestLeader;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -45,9 +46,7 @@ class NodeCommandsTest {
     private final TestLeader leader = new TestLeader(world, ids(1));
 
     private static Node.Builder skep(String id) {
-        Node.Builder node = node(id);
-        node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "0.1.0");
-        return node;
+        return ControlFixtures.runningSkep(node(id));
     }
 
     private static Node.Builder manager(String id) {
@@ -154,6 +153,25 @@ class NodeCommandsTest {
                                 .setSpec(NodeSpec.getDefaultInstance())),
                 Code.NOT_FOUND,
                 "node w9 not found");
+    }
+
+    @Test
+    void aNodeOfAnUnsupportedReleaseIsRefusedWhereItConnects() {
+        Node older = skep("older").build();
+        TestCluster cluster = new TestCluster(1, older);
+        Command.Builder register = Command.newBuilder();
+        register.getRegisterNodeBuilder().setNodeId("older").setDescription(older.getDescription());
+        assertThat(cluster.rejection(register)).isNull();
+
+        register.getRegisterNodeBuilder().getDescriptionBuilder().setFeatureLevel(7);
+        assertThat(cluster.rejection(register))
+                .startsWith("node host-older runs a Skep older than 0.6.0")
+                .endsWith("upgrade it to 0.6.0 first");
+
+        register.getRegisterNodeBuilder().setDescription(ControlFixtures.description("docker"));
+        assertThat(cluster.rejection(register))
+                .as("a Docker Engine has no level")
+                .isNull();
     }
 
     @Test

@@ -57,7 +57,6 @@ final class OrderedStopsTest {
         assertThat(cluster.state().services().values())
                 .allMatch(service ->
                         !service.hasPendingStop() && service.getDown() == (action == ChangeServices.Action.DOWN));
-        assertThat(FeatureLevel.inUse(cluster.state())).isLessThan(FeatureLevel.SAFEGUARDS);
     }
 
     @Test

@@ -33,9 +33,7 @@ class TaskWaitsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             task: dockerexec: unhealthy container: host shut down | UNHEALTHY | ''
-            task: out of memory: the kernel killed a process of the container | OUT_OF_MEMORY | ''
             invalid mount config: bind source path does not exist: /srv | BIND_SOURCE_MISSING | /srv
-            stopped because the host shut down | HOST_SHUTDOWN | ''
             """)
     void theTextOfAnEndDecidesOnlyWithoutItsCode(String text, TaskEndReason reason, String subject) {
         status.setState(TaskState.FAILED).setErr(text);
@@ -54,21 +52,11 @@ class TaskWaitsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            waiting for service a to start | DEPENDENCY | a:service_started | true
-            waiting for service a to become healthy | DEPENDENCY | a:service_healthy | true
-            waiting for service a to complete | DEPENDENCY | a:service_completed_successfully | true
             waiting for service a to start, whose network namespace it joins | UNKNOWN | '' | true
-            waiting for the dependencies of service a | INHERITED_DEPENDENCY | '' | true
-            waiting for its health check to pass: nobody writes to it | HEALTH_CHECK | '' | true
-            bind source /srv does not exist on any node | BIND_SOURCE | '' | false
             no suitable node (insufficient resources on 1 node) | NO_SUITABLE_NODE | '' | false
-            waits: container c writes to it; that task stops first, despite start-first | PREDECESSOR_WRITES | '' | false
-            waits: container c writes to it; run one replica | OTHER_WRITER | '' | false
-            shared volume v allows one writer, and another task is writing to it | OTHER_WRITER | '' | false
             volume v was renamed to w | UNKNOWN | '' | false
             """)
-    void aTextThatAnOlderReleaseWroteOverridesTheStaleCode(
-            String text, WaitingReason reason, String subject, boolean temporary) {
+    void aChangedTextOverridesTheStaleCode(String text, WaitingReason reason, String subject, boolean temporary) {
         TaskWait wait = TaskWaits.of(status.setErr(text).build());
 
         assertThat(wait).isEqualTo(new TaskWait(reason, subject, text));

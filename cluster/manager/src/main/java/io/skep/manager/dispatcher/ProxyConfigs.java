@@ -8,12 +8,10 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.certificate.CertificateSources;
 import io.skep.control.network.certificate.ServedCertificates;
 import io.skep.control.network.proxy.HostBackends;
-import io.skep.control.network.proxy.RouteFeatures;
 import io.skep.control.network.proxy.RouteProbes;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Node;
 import io.skep.wire.ProxyConfig;
@@ -64,19 +62,7 @@ final class ProxyConfigs {
         if (!RouteTable.settings(state).getEnabled() || !NodeCapabilities.runsProxy(node)) {
             return null;
         }
-        ProxyConfig all = current(state);
-        return NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS ? all : forOlderNodes(all);
-    }
-
-    private static ProxyConfig forOlderNodes(ProxyConfig all) {
-        List<ProxyRoute> routes = RouteFeatures.forOlderNodes(all.getRoutesList());
-        return routes.size() == all.getRoutesCount()
-                ? all
-                : all.toBuilder()
-                        .clearLogins()
-                        .clearRoutes()
-                        .addAllRoutes(routes)
-                        .build();
+        return current(state);
     }
 
     private static boolean isOnHost(ProxyRouteOrBuilder route) {

@@ -1,14 +1,14 @@
 package io.skep.manager.leader;
 
-import io.skep.control.command.FeatureGate;
+import io.skep.common.SupportedReleases;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.OlderNodes;
 import io.skep.manager.rpc.Causes;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Consensus.RejectedException;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Store;
 import io.skep.store.Transaction;
@@ -66,10 +66,8 @@ final class ManagerMembership {
                 return CompletableFuture.failedFuture(new CommandException(
                         Code.INVALID_ARGUMENT, "manager " + nodeId + " did not provide an advertise address"));
             }
-            CommandException outdated = FeatureGate.rejectManager(
-                    store.state(), nodeId, Math.max(change.getFeatureLevel(), FeatureLevel.ACCESS_AND_REGISTRY));
-            if (outdated != null) {
-                return CompletableFuture.failedFuture(outdated);
+            if (change.getFeatureLevel() < SupportedReleases.OLDEST_LEVEL) {
+                return CompletableFuture.failedFuture(OlderNodes.refusal(nodeId));
             }
             changed = join(nodeId, change.getAddress());
         }

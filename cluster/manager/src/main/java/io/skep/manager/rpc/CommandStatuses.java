@@ -4,7 +4,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.skep.apitypes.ErrorCode;
-import io.skep.apitypes.OlderPeerErrors;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.control.model.CommandException;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,7 @@ public final class CommandStatuses {
     private static final Metadata.Key<String> REFUSED =
             Metadata.Key.of("skep-refused", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Empty for a rejection without a specific code; absent from managers before 0.5. */
+    /** Empty for a rejection without a specific code. */
     private static final Metadata.Key<String> ERROR_CODE =
             Metadata.Key.of("skep-error-code", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -47,9 +46,7 @@ public final class CommandStatuses {
         Status status = failure.getStatus();
         String text = status.getDescription() == null ? "" : status.getDescription();
         String sent = trailers.get(ERROR_CODE);
-        ErrorCode errorCode = sent == null
-                ? OlderPeerErrors.codeOf(text)
-                : sent.isEmpty() ? null : JsonEnums.find(ErrorCode.class, sent);
+        ErrorCode errorCode = sent == null || sent.isEmpty() ? null : JsonEnums.find(ErrorCode.class, sent);
         for (CommandException.Code code : CommandException.Code.values()) {
             if (code.name().equals(status.getCode().name())) {
                 return new CommandException(code, errorCode, text);

@@ -24,14 +24,12 @@ final class ProxyConfigsTest {
 
     @Test
     void onlyNodesThatRunTheProxyGetItsConfiguration() {
-        Node current = addNode("oak", FeatureLevel.APPLICATIONS);
+        Node current = addNode("oak");
         assertThat(configs.of(transaction.state(), current)).isNull();
         enable("");
         ProxyConfig config = configs.of(transaction.state(), current);
-        Node older = addNode("elm", FeatureLevel.VOLUMES);
 
         assertThat(configs.of(transaction.state(), current)).isNotNull().isSameAs(config);
-        assertThat(configs.of(transaction.state(), older)).isNull();
         assertThat(configs.of(transaction.state(), Node.getDefaultInstance())).isNull();
     }
 
@@ -53,8 +51,10 @@ final class ProxyConfigsTest {
     @ParameterizedTest
     @CsvSource({"'', 192.0.2.5", "192.0.2.250, 192.0.2.250"})
     void lanNamesResolveToTheProxy(String floatingAddress, String expected) {
-        addNode("oak", FeatureLevel.APPLICATIONS);
-        addNode("elm", FeatureLevel.VOLUMES);
+        addNode("oak");
+        Node.Builder docker = Node.newBuilder().setId("elm");
+        docker.getDescriptionBuilder().setHostname("elm").addAddresses("192.0.2.4");
+        transaction.put(Kind.NODE, docker.build());
         enable(floatingAddress);
 
         ClusterNames names = LanDnsNames.of(transaction.state());
@@ -68,12 +68,12 @@ final class ProxyConfigsTest {
         return ServedCertificate.newBuilder().setId(id).setChainPem(chain).build();
     }
 
-    private Node addNode(String name, int level) {
+    private Node addNode(String name) {
         Node.Builder node = Node.newBuilder().setId(name);
         node.getDescriptionBuilder()
                 .setHostname(name)
-                .addAddresses("192.0.2." + level)
-                .setFeatureLevel(level)
+                .addAddresses("192.0.2.5")
+                .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "test");
         return transaction.put(Kind.NODE, node.build());

@@ -195,6 +195,7 @@ public final class RequestAuthenticator {
         long startNanos = System.nanoTime();
         try {
             requireLoopbackName(channel, headers);
+            OlderClients.requireSupported(method, uri, headers);
             return handler.apply(router(channel));
         } catch (ApiException e) {
             return local.errorReply(method, uri, e);

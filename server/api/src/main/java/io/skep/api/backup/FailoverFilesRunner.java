@@ -17,7 +17,6 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.SavedPaths;
@@ -113,7 +112,7 @@ public final class FailoverFilesRunner implements LeaderRunner<ClusterAccess> {
         Node node = state.nodes().get(delivery.nodeId());
         if (node == null
                 || !Nodes.isReady(node)
-                || NodeCapabilities.featureLevel(node) < FeatureLevel.SAFEGUARDS
+                || !NodeCapabilities.isSkep(node)
                 || !runs(state, node, source.getStack())) {
             return;
         }

@@ -10,7 +10,6 @@ import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
@@ -45,7 +44,7 @@ final class NodeLogStream implements StoredLines, AutoCloseable {
     }
 
     static boolean isSupportedBy(Node node) {
-        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS;
+        return NodeCapabilities.isSkep(node);
     }
 
     /** Sends the query, and waits until the node has listed its series. */

@@ -24,7 +24,6 @@ import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallHeader;
@@ -210,7 +209,7 @@ public final class RemoteContainers implements Router.Interceptor {
         if (call.version().explicit()) {
             head.addHeaders(NodeCallHeader.newBuilder()
                     .setName(Router.VERSION_HEADER)
-                    .setValue(versionFor(target.node(), call.version()).toString()));
+                    .setValue(call.version().toString()));
         }
         NodeCallStream<NodeRequest, NodeAnswer> node;
         try {
@@ -222,7 +221,7 @@ public final class RemoteContainers implements Router.Interceptor {
             // 404, so that "docker inspect" continues with a task of that name.
             throw new ApiException(
                     404,
-                    "the container is on node " + name + ", which is unreachable or runs an older Skep version;"
+                    "the container is on node " + name + ", which is unreachable;"
                             + " connect to that node directly with docker -H ssh://" + name);
         }
         Reply reply = ForwardedCall.forward(request, call, node, name);
@@ -231,13 +230,6 @@ public final class RemoteContainers implements Router.Interceptor {
                         && request.path().endsWith("/exec")
                 ? withNodePrefix(whole, target.node().getId())
                 : reply;
-    }
-
-    /** Limits the version to 1.52 for releases up to 0.3.0, which reject a later one. */
-    private static ApiVersion versionFor(Node node, ApiVersion requested) {
-        return requested.before(1, 53) || NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS
-                ? requested
-                : new ApiVersion(1, 52);
     }
 
     /** Returns the request path with the user's reference replaced by the full ID, which needs no escaping. */

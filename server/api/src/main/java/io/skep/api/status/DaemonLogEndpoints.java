@@ -12,7 +12,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.linux.DaemonLog;
 import io.skep.manager.ClusterAccess;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import java.io.IOException;
 import java.util.Map;
@@ -59,9 +58,6 @@ public final class DaemonLogEndpoints {
         }
         if (Nodes.isDown(node)) {
             throw unavailable(node, "it is down");
-        }
-        if (NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
-            throw unavailable(node, "it runs a Skep version before 0.3.0");
         }
         try {
             return text(NodeRequests.send(

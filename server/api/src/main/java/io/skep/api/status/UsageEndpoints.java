@@ -14,7 +14,6 @@ import io.skep.control.project.Project;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeUsage;
@@ -165,9 +164,7 @@ public final class UsageEndpoints {
         if (!NodeCapabilities.isSkep(node)) {
             return "runs Docker Engine, which reports no usage";
         }
-        return NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES
-                ? "runs an older Skep version, which reports no usage"
-                : null;
+        return null;
     }
 
     private static UsageReport.Node describeNode(NodeResult result) {

@@ -24,7 +24,6 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AccessRule.Role;
@@ -200,8 +199,8 @@ public final class StackImageEndpoints {
 
     private static PrunedImages prune(ClusterAccess cluster, Node node, PrunedImages.Query query)
             throws InterruptedException {
-        if (!NodeCapabilities.isSkep(node) || NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES) {
-            return failure(node, "it runs Docker Engine or an older Skep; upgrade it, or use the docker CLI there");
+        if (!NodeCapabilities.isSkep(node)) {
+            return failure(node, "it runs Docker Engine; use the docker CLI there");
         }
         try {
             PrunedImages pruned =

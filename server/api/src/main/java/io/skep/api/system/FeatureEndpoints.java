@@ -4,7 +4,6 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.cluster.ClusterRoutes;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
@@ -36,7 +35,9 @@ public final class FeatureEndpoints {
                 .filter(each -> !each.getId().equals(self)
                         && (members.contains(each.getId()) || each.getSpec().getDesiredRole() == NodeRole.MANAGER))
                 .toList();
-        int lowest = others.stream().mapToInt(NodeCapabilities::featureLevel).reduce(FeatureLevel.CURRENT, Math::min);
+        int lowest = others.stream()
+                .mapToInt(each -> each.getDescription().getFeatureLevel())
+                .reduce(FeatureLevel.CURRENT, Math::min);
         // No manager can run below the level in use, whatever it last reported.
         return new ClusterFeatures(Math.max(lowest, FeatureLevel.inUse(state)));
     }

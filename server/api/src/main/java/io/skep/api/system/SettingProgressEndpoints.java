@@ -26,7 +26,6 @@ import io.skep.node.SettingChecks;
 import io.skep.node.SettingChecks.Progress;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
@@ -50,11 +49,9 @@ public final class SettingProgressEndpoints {
     private static final Duration WAIT_MAX = Duration.ofSeconds(30);
     private static final Duration LAST_CALL_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration PAUSE = Duration.ofMillis(100);
-    private static final Progress TOO_OLD = Progress.finished("the node's version of Skep cannot confirm it");
     private static final Progress UNREACHABLE = Progress.pending("the node is not responding");
     private static final Progress DOWN = Progress.finished("the node is down");
-    private static final Map<Progress, Code> CODES =
-            Map.of(TOO_OLD, Code.NODE_TOO_OLD, UNREACHABLE, Code.NODE_UNREACHABLE, DOWN, Code.NODE_DOWN);
+    private static final Map<Progress, Code> CODES = Map.of(UNREACHABLE, Code.NODE_UNREACHABLE, DOWN, Code.NODE_DOWN);
 
     private final SwarmNode self;
     private final Duration waitMax;
@@ -184,9 +181,6 @@ public final class SettingProgressEndpoints {
         if (Nodes.isDown(node)) {
             return DOWN;
         }
-        if (node.hasDescription() && NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
-            return TOO_OLD;
-        }
         return ask(
                 cluster,
                 node,
@@ -206,7 +200,7 @@ public final class SettingProgressEndpoints {
                             .toByteArray()));
             return new Progress(response.finished(), response.reason());
         } catch (NodeRequests.RejectedException e) {
-            return e.status() == 404 ? TOO_OLD : Progress.finished(String.valueOf(e.getMessage()));
+            return Progress.finished(String.valueOf(e.getMessage()));
         } catch (IOException _) {
             return UNREACHABLE;
         }

@@ -18,7 +18,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -153,8 +152,6 @@ public final class UsageHistoryEndpoints {
             throws IOException, InterruptedException {
         if (!NodeCapabilities.isSkep(node)) {
             return "runs Docker Engine, which keeps no usage history";
-        } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS) {
-            return "runs an older Skep version, which keeps no usage history";
         } else if (Nodes.isDown(node)) {
             return "is down, so its usage is missing";
         }

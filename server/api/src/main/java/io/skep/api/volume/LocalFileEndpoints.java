@@ -37,7 +37,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,7 +62,6 @@ final class LocalFileEndpoints {
                 LocalVolumeCalls.LIST_FILES,
                 call -> call.reply(list(ClusterVolumeEndpoints.name(call), call.query())));
         add(router, LocalVolumeCalls.DOWNLOAD_FILE, call -> download(ClusterVolumeEndpoints.name(call), call.query()));
-        add(router, LocalVolumeCalls.RESTORE_FILE, call -> Reply.text(restore(call), Map.of()));
         add(router, LocalVolumeCalls.REPLACE_FILE, call -> call.reply(replace(call)));
     }
 

@@ -16,7 +16,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.volume.DockerEngineVolumes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
@@ -119,7 +118,7 @@ public final class NewVolumeCheck {
 
     private static Map<String, String> inDocker(ClusterAccess cluster, Node node, List<String> names)
             throws IOException, InterruptedException {
-        return names.isEmpty() || NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES
+        return names.isEmpty() || !NodeCapabilities.isSkep(node)
                 ? Map.of()
                 : NodeRequests.call(
                                 cluster, node, LocalVolumeCalls.IN_DOCKER.at().withBody(new DockerVolumeNames(names)))

@@ -9,7 +9,6 @@ import io.skep.api.http.Router;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.common.EngineException;
 import io.skep.control.data.ledger.DataPlace;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.HostPath;
 import io.skep.engine.volume.VolumeGeneration;
@@ -18,7 +17,6 @@ import io.skep.engine.volume.shipped.TreeSummary;
 import io.skep.linux.FileNames;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.DataContent;
 import io.skep.wire.DataContents;
 import io.skep.wire.DataMeasurement;
@@ -39,7 +37,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,9 +70,6 @@ final class NodeContents {
             throws InterruptedException {
         Set<PlaceOnNode> all = new HashSet<>(data);
         all.addAll(disks);
-        // An older node would return the question.
-        all.removeIf(key -> Stream.ofNullable(state.nodes().get(key.nodeId()))
-                .anyMatch(node -> NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES));
         Map<PlaceOnNode, DataMeasurement> found = new HashMap<>();
         ask(
                         cluster,
@@ -104,9 +98,7 @@ final class NodeContents {
         List<Callable<Map<PlaceOnNode, DataContent>>> calls = new ArrayList<>();
         byNode.forEach((nodeId, question) -> {
             Node node = state.nodes().get(nodeId);
-            if (node != null
-                    && NodeVolumes.unreachable(node) == null
-                    && NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS) {
+            if (node != null && NodeVolumes.unreachable(node) == null) {
                 calls.add(() -> ask(cluster, node, question.build()));
             }
         });

@@ -13,7 +13,6 @@ import io.skep.engine.volume.HostPath;
 import io.skep.engine.volume.StorageProbe;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.VolumeSurvey;
 import java.io.IOException;
@@ -48,7 +47,7 @@ final class NodePaths {
                 .forEach(path -> asked.addPathsBuilder().setPath(path));
         VolumeSurvey question = asked.build();
         return answers(nodes.stream()
-                .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS && !Nodes.isDown(node))
+                .filter(node -> NodeCapabilities.isSkep(node) && !Nodes.isDown(node))
                 .map(node -> call(cluster, node, question))
                 .toList());
     }

@@ -15,7 +15,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.LocalVolumes;
@@ -69,9 +68,6 @@ final class NodeVolumes {
         String name = "node " + DisplayFormat.name(node);
         if (!NodeCapabilities.isSkep(node)) {
             return name + " runs Docker Engine, whose volumes managers cannot reach";
-        }
-        if (NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES) {
-            return name + " runs an older Skep version, whose volumes managers cannot reach";
         }
         return Nodes.isDown(node) ? name + " is down" : null;
     }
@@ -139,9 +135,6 @@ final class NodeVolumes {
         String unreachable = unreachable(node);
         if (unreachable != null) {
             throw new ApiException(503, unreachable);
-        }
-        if (NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
-            throw new ApiException(409, "node " + name + " runs an older Skep version; upgrade it first");
         }
         String uri = target.uri();
         NodeCallStream<NodeRequest, NodeAnswer> stream =

@@ -14,7 +14,6 @@ import io.skep.common.HostIdentity;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.volume.RecordedMounts;
 import io.skep.control.model.NodeCapabilities;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.DataRecord;
 import io.skep.wire.Node;
@@ -70,7 +69,7 @@ public final class ProjectNodeEndpoint {
         List<Node> unanswered = new ArrayList<>(named);
         for (List<Node> nodes : List.of(named, others)) {
             List<Node> asked = nodes.stream()
-                    .filter(node -> isCurrent(node) && NodeVolumes.unreachable(node) == null)
+                    .filter(node -> NodeVolumes.unreachable(node) == null)
                     .toList();
             for (var answer : ParallelCalls.each(asked, each -> isClientsHost(each, query), TIMEOUT)) {
                 Node node = answer.target();
@@ -81,17 +80,13 @@ public final class ProjectNodeEndpoint {
                 }
             }
         }
-        if (unanswered.stream().anyMatch(ProjectNodeEndpoint::isCurrent)) {
+        if (unanswered.stream().anyMatch(NodeCapabilities::isSkep)) {
             throw new ApiException(
                     503,
                     "failed to find out whether this computer is node " + query.hostname()
                             + ": that node does not respond; start skepd there, or ship the project's files with skep stack deploy");
         }
         return new ProjectNode("", "", List.of(), !unanswered.isEmpty());
-    }
-
-    private static boolean isCurrent(Node node) {
-        return NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES;
     }
 
     private boolean isClientsHost(Node node, ProjectNode.Query query) throws IOException, InterruptedException {

@@ -41,14 +41,12 @@ import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.ledger.ExpectedPaths;
 import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.model.Lookups;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.project.ProjectBackups;
 import io.skep.engine.file.RebasedArchive;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.VolumeRecord;
@@ -61,7 +59,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -317,16 +314,12 @@ public final class VolumeFileEndpoints {
 
     private FormerVersion replace(ClusterState state, Node node, String name, LocalFileQuery query)
             throws IOException, InterruptedException {
-        boolean older = NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES;
-        ApiRoute<LocalFileQuery, None, ?> route = older ? LocalVolumeCalls.RESTORE_FILE : LocalVolumeCalls.REPLACE_FILE;
         ByteString response = NodeRequests.send(
                 clusterProvider.cluster(),
                 node,
-                route.at(onNode(state, name)).withQuery(query),
+                LocalVolumeCalls.REPLACE_FILE.at(onNode(state, name)).withQuery(query),
                 BackupRunner.settings(state).getRepository().toByteString());
-        return older
-                ? new FormerVersion("", "", response.toStringUtf8(), "its node runs an older Skep version")
-                : LocalVolumeCalls.REPLACE_FILE.response().read(JsonView.read(response.toByteArray()));
+        return LocalVolumeCalls.REPLACE_FILE.response().read(JsonView.read(response.toByteArray()));
     }
 
     private static long dataGeneration(VolumeRecord volume) {
@@ -361,14 +354,16 @@ public final class VolumeFileEndpoints {
                 : volume == null
                         ? new VolumeTransferEndpoints(clusterProvider).onlyHolder(state, name)
                         : state.nodes().get(volume.getNodeId());
-        if (volume != null && !volume.getFileSystemId().isEmpty() && (node == null || obstacle(node) != null)) {
+        if (volume != null
+                && !volume.getFileSystemId().isEmpty()
+                && (node == null || NodeVolumes.unreachable(node) != null)) {
             node = state.nodes().values().stream()
-                    .filter(other -> obstacle(other) == null
+                    .filter(other -> NodeVolumes.unreachable(other) == null
                             && SharedVolumeRules.fileSystemId(other).equals(volume.getFileSystemId()))
                     .findFirst()
                     .orElse(node);
         }
-        String obstacle = node == null ? "no node has its current data" : obstacle(node);
+        String obstacle = node == null ? "no node has its current data" : NodeVolumes.unreachable(node);
         if (node == null || obstacle != null) {
             throw new ApiException(
                     503,
@@ -376,11 +371,5 @@ public final class VolumeFileEndpoints {
                             + name + " --at latest\"");
         }
         return node;
-    }
-
-    private static @Nullable String obstacle(Node node) {
-        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS
-                ? "node " + DisplayFormat.name(node) + " runs an older Skep version"
-                : NodeVolumes.unreachable(node);
     }
 }

@@ -24,12 +24,10 @@ import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Command;
@@ -157,9 +155,6 @@ final class VolumeTransferEndpoints {
                             + "; export it to a directory of that node, or without --node to this computer");
         }
         if (volume != null && !volume.getHostPath().isEmpty()) {
-            if (NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES) {
-                requireNoBind(state, name);
-            }
             return new Plan(
                     node,
                     LocalVolumeCalls.EXPORT_HOST_PATH

@@ -203,7 +203,6 @@ class DashboardSessionsTest {
     @Test
     void useExtendsNoSessionBeyondItsMaximum() throws Exception {
         invite("{'User': 'anna', 'SessionLifetime': 600000000000, 'SessionMax': 900000000000}");
-        assertThat(FeatureLevel.inUse(cluster.localState())).isEqualTo(FeatureLevel.SAFEGUARDS);
         logIn("register", 200);
         Instant login = Times.of(stored().getLastLoginAt());
         Instant start = login.truncatedTo(ChronoUnit.SECONDS);

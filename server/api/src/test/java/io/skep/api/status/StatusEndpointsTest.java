@@ -249,7 +249,6 @@ class StatusEndpointsTest {
     void usageSaysWhyANodeHasNoneAndDoesNotWaitForSilentNodes() {
         cluster.nodeCallsBlock = true;
         addNode("down", down -> down.getStatusBuilder().setState(NodeStatus.State.DOWN));
-        addNode("older", older -> older.getDescriptionBuilder().setFeatureLevel(FeatureLevel.REPORTED));
         addNode("winbox", docker -> docker.getDescriptionBuilder().clearEngine());
         for (int i = 0; i < 50; i++) {
             addNode("silent" + i, _ -> {});

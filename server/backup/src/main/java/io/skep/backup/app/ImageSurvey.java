@@ -6,7 +6,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.RegistryNames;
 import io.skep.wire.AppBackup;
 import io.skep.wire.Node;
@@ -112,7 +111,7 @@ public final class ImageSurvey {
     }
 
     public static boolean canAnswer(Node node) {
-        return Nodes.isReady(node) && NodeCapabilities.featureLevel(node) >= FeatureLevel.SAFEGUARDS;
+        return Nodes.isReady(node) && NodeCapabilities.isSkep(node);
     }
 
     public static String reference(Service service) {

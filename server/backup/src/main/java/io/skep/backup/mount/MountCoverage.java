@@ -143,10 +143,7 @@ public final class MountCoverage {
             addUnprotected(mount.getTarget(), source, "other data has the name " + named.name(), List.of(remove));
         } else if (named.isBind()) {
             addUnprotected(
-                    mount.getTarget(),
-                    source,
-                    "its tasks do not run on one node with the current Skep",
-                    List.of(MountHints.ONE_NODE));
+                    mount.getTarget(), source, "its tasks do not run on one Skep node", List.of(MountHints.ONE_NODE));
         } else if (named.isAnonymous()) {
             addUnprotected(
                     mount.getTarget(),

@@ -29,7 +29,7 @@ final class MountHints {
             "");
 
     static final Hint ONE_NODE =
-            new Hint("constrain the service to the node that has the data, with the current Skep", "");
+            new Hint("constrain the service to the node that has the data, which must run Skep", "");
 
     private final ClusterState state;
     private final Service service;

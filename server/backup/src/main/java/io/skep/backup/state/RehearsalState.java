@@ -11,7 +11,6 @@ import io.skep.control.model.Rehearsal;
 import io.skep.control.model.TaskStates;
 import io.skep.control.service.job.JobRuns;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -58,10 +57,7 @@ public final class RehearsalState {
     }
 
     private static Cluster isolate(Cluster real, Instant now, SecureRandom random) {
-        Cluster.Builder cluster = real.toBuilder()
-                .setRehearsal(true)
-                .setFeatureLevel(Math.max(real.getFeatureLevel(), FeatureLevel.OBSERVED_APPS))
-                .clearFloatingAddress();
+        Cluster.Builder cluster = real.toBuilder().setRehearsal(true).clearFloatingAddress();
         if (real.hasProxyIssuers()) {
             cluster.getProxyIssuersBuilder().clearAcme().clearAccount();
         }

@@ -13,7 +13,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.Shutdowns;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;
 import io.skep.store.Transaction;
@@ -22,7 +21,6 @@ import io.skep.wire.ManagerTakeover;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
-import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -87,10 +85,6 @@ public final class RestoredCluster {
         }
         if (cluster.hasBackups()) {
             cluster.getBackupsBuilder().setSince(Times.of(now));
-        }
-        if (transaction.state().volumes().values().stream().anyMatch(VolumeRecord::hasRestored)) {
-            // An older manager would start tasks on stale copies, and reuse the lost cluster's generations.
-            cluster.setFeatureLevel(Math.max(cluster.getFeatureLevel(), FeatureLevel.APPLICATIONS));
         }
         transaction.put(Kind.CLUSTER, cluster.build());
         return transaction.commit();

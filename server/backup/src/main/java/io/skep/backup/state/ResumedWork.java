@@ -7,7 +7,6 @@ import io.skep.control.model.Lookups;
 import io.skep.control.network.certificate.CertificateSources;
 import io.skep.control.service.job.JobSchedule;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -89,16 +88,6 @@ public final class ResumedWork {
                 .forEach(service -> transaction.put(
                         Kind.IMAGE_WATCH,
                         service.watch().toBuilder().setPaused(true).build()));
-        if (transaction.isEmpty()) {
-            return restored;
-        }
-        // An older manager would ignore the pause.
-        Cluster cluster = Lookups.requireCluster(restored);
-        transaction.put(
-                Kind.CLUSTER,
-                cluster.toBuilder()
-                        .setFeatureLevel(Math.max(cluster.getFeatureLevel(), FeatureLevel.OBSERVED_APPS))
-                        .build());
         return transaction.commit();
     }
 }

@@ -5,13 +5,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.backup.run.BackupStatus;
-import io.skep.control.command.FeatureGate;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.service.job.JobRuns;
 import io.skep.control.status.explain.RehearsalFindings;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -93,8 +91,6 @@ final class RehearsalStateTest {
         assertThat(state.followedStacks().values()).isEmpty();
         assertThat(state.imageWatches().values()).isEmpty();
         assertThat(requireNonNull(state.volumes().get("data")).getUid()).isNotEqualTo("real");
-        assertThat(FeatureGate.rejectManager(state, "elm", FeatureLevel.APPLICATIONS))
-                .isNotNull();
         assertThat(RehearsalFindings.of(real.state(), real.state())).isEmpty();
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.ChannelSettings;
@@ -81,7 +80,6 @@ final class ResumedWorkTest {
                 .endsWith(
                         "pause the deployment of stack shop from https://git.test/shop until \"skep stack sync shop\"",
                         "pause the image updates of service digest until \"skep update run\"");
-        assertThat(FeatureLevel.inUse(paused)).isEqualTo(FeatureLevel.OBSERVED_APPS);
         assertThat(ResumedWork.pauseDeployments(BackupFixtures.STATE, NOW)).isSameAs(BackupFixtures.STATE);
     }
 }

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.StateBackup;
 import io.skep.control.cluster.NodeLiveness;
-import io.skep.control.command.FeatureGate;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -17,7 +16,6 @@ import io.skep.store.Transaction;
 import io.skep.wire.ActivityLease;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
-import io.skep.wire.VolumeRecord;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -85,26 +83,6 @@ final class StateBackupTest {
         busy.put(Kind.ACTIVITY_LEASE, ActivityLease.newBuilder().setId("import").build());
         ClusterState restored = RestoredCluster.prepare(StateBackup.of(busy.commit(), "oak", true, NOW), WAIT, NOW);
         assertThat(restored.activityLeases().values()).isEmpty();
-    }
-
-    @Test
-    void restoredPinnedVolumesKeepOlderManagersOut() {
-        Transaction pinned = new Transaction(STATE, NOW);
-        pinned.put(
-                Kind.VOLUME,
-                VolumeRecord.newBuilder()
-                        .setName("data")
-                        .setKind(VolumeRecord.Kind.PINNED)
-                        .setNodeId("pi")
-                        .setGeneration(1)
-                        .build());
-        ClusterState with = RestoredCluster.prepare(StateBackup.of(pinned.commit(), "oak", true, NOW), WAIT, NOW);
-        ClusterState without = RestoredCluster.prepare(backup, WAIT, NOW);
-
-        assertThat(FeatureGate.rejectManager(with, "elm", FeatureLevel.VOLUMES))
-                .hasMessageContaining("the cluster uses level 5");
-        assertThat(FeatureGate.rejectManager(without, "elm", FeatureLevel.VOLUMES))
-                .isNull();
     }
 
     @Test

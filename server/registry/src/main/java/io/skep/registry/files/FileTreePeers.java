@@ -6,7 +6,6 @@ import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRequest;
@@ -156,8 +155,7 @@ public final class FileTreePeers {
 
     private Stream<Node> supporting(Stream<Node> nodes) {
         String own = ownNodeId.get();
-        return nodes.filter(
-                node -> !node.getId().equals(own) && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS);
+        return nodes.filter(node -> !node.getId().equals(own) && NodeCapabilities.isSkep(node));
     }
 
     private static String uri(String kind, String stack, String digest) {

@@ -9,9 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.registry.InMemoryCluster;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
-import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -81,19 +79,6 @@ class FileTreeReplicationTest {
         assertThat(trees.isStored(TREE.id())).isTrue();
         assertThat(cluster.calls)
                 .containsExactly("m2 POST /files/replica/tree/" + TREE.id().digest() + "?stack=app");
-    }
-
-    @Test
-    void managersOfAnOlderReleaseGetNoCopy() throws IOException {
-        for (String id : List.of("m1", "m2")) {
-            Node.Builder older = cluster.addNode(id, NodeRole.MANAGER);
-            older.getDescriptionBuilder().setFeatureLevel(FeatureLevel.APPLICATIONS - 1);
-            cluster.put(Kind.NODE, older.build());
-        }
-        TREE.storeIn(store);
-
-        assertThat(trees.isStored(TREE.id())).isTrue();
-        assertThat(cluster.calls).isEmpty();
     }
 
     @Test

@@ -4,10 +4,8 @@ import com.google.protobuf.ByteString;
 import io.skep.common.Digests;
 import io.skep.common.Times;
 import io.skep.common.network.ProxySyntax;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.DashboardToken;
 import io.skep.wire.ProxyLogins;
@@ -28,10 +26,9 @@ public final class AppLogins {
         }
         DashboardSite site = DashboardSite.of(state);
         ProxyLogins.Builder logins = ProxyLogins.newBuilder().setDashboardOrigin(site == null ? "" : site.origin());
-        boolean upgraded = NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES);
-        logins.setAppInQuery(upgraded);
+        logins.setAppInQuery(true);
         for (DashboardLogin login : state.dashboardLogins().values()) {
-            int interval = upgraded ? LoginUses.intervalSeconds(login) : 0;
+            int interval = LoginUses.intervalSeconds(login);
             if (login.hasAppToken()) {
                 logins.addTokensBuilder()
                         .setReportIntervalSeconds(interval)

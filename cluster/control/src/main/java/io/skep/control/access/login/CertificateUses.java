@@ -3,9 +3,7 @@ package io.skep.control.access.login;
 import com.google.protobuf.Timestamp;
 import io.skep.common.Times;
 import io.skep.control.model.Lookups;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.UserCertificate;
 import java.time.Duration;
@@ -32,7 +30,7 @@ public final class CertificateUses {
                 .filter(each -> each.getFingerprint().equals(fingerprint))
                 .findAny()
                 .orElse(null);
-        if (certificate == null || !NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)) {
+        if (certificate == null) {
             return Optional.empty();
         }
         DashboardLogin record = Person.record(state, certificate.getUser());

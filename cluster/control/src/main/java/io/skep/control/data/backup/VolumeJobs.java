@@ -21,7 +21,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -172,10 +171,6 @@ public final class VolumeJobs {
             return loss;
         } else if (!NodeCapabilities.isSkep(node)) {
             return "node " + DisplayFormat.name(node) + " runs Docker Engine, and backups need a Skep node";
-        } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES) {
-            return "node " + DisplayFormat.name(node) + " runs a Skep version without backups; upgrade it";
-        } else if (!volume.getHostPath().isEmpty() && NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
-            return "node " + DisplayFormat.name(node) + " runs a Skep version without backups of binds; upgrade it";
         } else if (!Nodes.withoutExecutor(node).isEmpty()) {
             return "node " + DisplayFormat.name(node) + " has no container engine";
         } else if (hasOtherData(volume)) {

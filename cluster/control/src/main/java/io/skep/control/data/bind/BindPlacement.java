@@ -13,7 +13,6 @@ import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BindSource;
@@ -270,9 +269,7 @@ public final class BindPlacement {
         } else if (task.hasOneOff() && serviceMayFind(path)) {
             return "another node may have it";
         }
-        return NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS
-                ? "only nodes with the current Skep create one"
-                : null;
+        return NodeCapabilities.isSkep(node) ? null : "only Skep nodes create one";
     }
 
     /** A one-off task has fewer candidates than its service, which an empty source would draw away from its data. */

@@ -6,7 +6,6 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.data.DataRecords;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.VolumeRecord;
@@ -78,12 +77,10 @@ public final class DataAdvice {
                     + quote(parent) + " && mv --backup=numbered -T " + quote(from.source()) + " " + quote(to.source());
         } else if (shared || change.earlier().getPerNode()) {
             return byHand + (shared ? "" : " and on each other node of its tasks");
-        } else if (node == null || NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
+        } else if (node == null || !NodeCapabilities.isSkep(node)) {
             return byHand + (to.isHostPath() ? "" : "; then run: skep volume adopt " + quote(to.source()) + onNode());
         } else if (volumes && from.subpath().equals(to.subpath()) && !change.stillUsed()) {
-            boolean older = NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS;
-            return (older ? "upgrade node " + nodeName + " and run: " : "run: ") + removeOldStack()
-                    + "skep volume rename " + quote(from.source()) + " " + quote(to.source());
+            return "run: " + removeOldStack() + "skep volume rename " + quote(from.source()) + " " + quote(to.source());
         } else if (from.isHostPath() && !file && to.isWholeVolume()) {
             return stopAnd("skep volume import " + quote(to.source()) + " " + quote(from.source()) + onNode());
         } else if (from.isWholeVolume() && to.isHostPath()) {

@@ -7,11 +7,9 @@ import io.skep.control.data.volume.FormerImages;
 import io.skep.control.data.volume.RecordedMounts;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Loop;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.DataRecord;
@@ -39,20 +37,18 @@ import org.jspecify.annotations.Nullable;
  * Records which volume or host path each mount of a stack uses, and on which node, in the transaction in which a task
  * is reported as started. It reads only services and tasks, so it makes no difference which client has deployed them.
  *
- * <p>The records need {@link FeatureLevel#OBSERVED_APPS}. An upgrade alone must leave a downgrade possible, so the
- * level is raised only when the tasks are about to stop telling where the data is: when a service with data is created,
- * changed or removed, or a task with unpinned data is replaced. The existing services are recorded at that moment.
+ * <p>State from before these records existed gets them in the first turn, which precedes
+ * {@link io.skep.control.cluster.FeatureLevelMigration}.
  *
  * <p>It ignores the transaction's budget, because the scheduler must not get ahead of it.
  */
 public final class DataRecorder implements Loop {
     private final DataIndex index;
-    private boolean recording;
+    private boolean learned;
     private Turn turn = new Turn();
 
     /** The work of one turn. */
     private static final class Turn {
-        boolean needsRecords;
         final Map<String, Task> tasks = new LinkedHashMap<>();
         final Set<String> serviceIds = new LinkedHashSet<>();
         final Map<String, Service> removedServices = new TreeMap<>();
@@ -67,8 +63,8 @@ public final class DataRecorder implements Loop {
 
     public DataRecorder(ClusterState state) {
         index = new DataIndex(state);
-        recording = FeatureLevel.inUse(state) >= FeatureLevel.OBSERVED_APPS;
-        // An older leader has stored these reports without reading them.
+        learned = RecordedMounts.areStored(state);
+        // Stored data may have reports that no leader has read.
         state.services().values().forEach(service -> rereadPaths(state, service, turn));
     }
 
@@ -98,7 +94,7 @@ public final class DataRecorder implements Loop {
     public void observe(Event<?> event, ClusterState state) {
         if (event.after() instanceof Task task) {
             if (DataMount.mayHaveAny(task) && !task.hasOneOff()) {
-                observeTask(state, (Task) event.before(), task);
+                observeTask((Task) event.before(), task);
             }
         } else if (event.kind() == Kind.SERVICE) {
             observeService(state, event.id(), (Service) event.before(), (Service) event.after());
@@ -140,12 +136,10 @@ public final class DataRecorder implements Loop {
                         transaction -> HostPathCopies.restored(transaction, path, work.getNodeId())));
     }
 
-    private void observeTask(ClusterState state, @Nullable Task before, Task task) {
-        if (before == null) {
-            turn.needsRecords |= !recording
-                    && DataMount.of(state, task).stream()
-                            .anyMatch(mount -> state.volumes().get(mount.source()) == null);
-        } else if (task.getDesiredState() == TaskState.REMOVE && before.getDesiredState() != TaskState.REMOVE) {
+    private void observeTask(@Nullable Task before, Task task) {
+        if (before != null
+                && task.getDesiredState() == TaskState.REMOVE
+                && before.getDesiredState() != TaskState.REMOVE) {
             turn.serviceIds.add(task.getServiceId());
         }
         if (!paths(task).equals(paths(before))) {
@@ -172,7 +166,6 @@ public final class DataRecorder implements Loop {
             rereadPaths(state, after, turn);
         }
         if (hasData(before) || hasData(after)) {
-            turn.needsRecords = true;
             turn.serviceIds.add(id);
         }
         if (before != null && after == null) {
@@ -193,13 +186,8 @@ public final class DataRecorder implements Loop {
         Turn work = turn;
         turn = new Turn();
         DataLedger ledger = new DataLedger(transaction, now, index);
-        if (!recording) {
-            recording = work.needsRecords
-                    ? NodeCapabilities.useLevel(transaction, FeatureLevel.OBSERVED_APPS)
-                    : FeatureLevel.inUse(transaction.state()) >= FeatureLevel.OBSERVED_APPS;
-            if (!recording) {
-                return;
-            }
+        if (!learned) {
+            learned = true;
             learn(transaction.state(), ledger, work);
         }
         work.renamedVolumes.forEach(ledger::renamed);

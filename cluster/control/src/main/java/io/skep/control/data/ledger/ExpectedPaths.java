@@ -1,11 +1,9 @@
 package io.skep.control.data.ledger;
 
 import io.skep.common.volume.MountLabels;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.DataRecord;
 import io.skep.wire.HostPathCopy;
 import io.skep.wire.HostPathState;
@@ -29,7 +27,7 @@ public final class ExpectedPaths {
         if (mounts.isEmpty()) {
             return task;
         }
-        boolean checked = isStarting(task) && isEnforced(state);
+        boolean checked = isStarting(task);
         Task.Builder watched = task.toBuilder();
         for (HostPathMount mount : mounts) {
             WatchedPath.Builder path = watched.addWatchedPathsBuilder()
@@ -54,7 +52,7 @@ public final class ExpectedPaths {
             HostPathState expected = claim.getHostPath().isEmpty()
                     ? null
                     : remembered(state, claim.getHostPath(), operation.getNodeId());
-            if (expected != null && isEnforced(state)) {
+            if (expected != null) {
                 claim.setExpectedPath(expected);
             }
         }
@@ -64,12 +62,7 @@ public final class ExpectedPaths {
     /** Returns the mount point on which a node must find a host path, or the empty string. */
     public static String mountPoint(ClusterState state, String path, String nodeId) {
         HostPathState expected = remembered(state, path, nodeId);
-        return expected != null && isEnforced(state) ? expected.getMountPoint() : "";
-    }
-
-    /** An older leader neither keeps the records current nor ends a wait on a release. */
-    private static boolean isEnforced(ClusterState state) {
-        return NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES);
+        return expected != null ? expected.getMountPoint() : "";
     }
 
     private static boolean isStarting(Task task) {

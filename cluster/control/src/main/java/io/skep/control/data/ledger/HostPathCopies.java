@@ -9,10 +9,10 @@ import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.OlderNodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Transaction;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
@@ -74,7 +74,7 @@ final class HostPathCopies {
                         && !use.getPerNode()
                         && on(data, use.getNodeId()) == null)
                 .flatMap(use -> Stream.ofNullable(state.nodes().get(use.getNodeId())))
-                .filter(node -> Nodes.isDown(node) && NodeCapabilities.featureLevel(node) > 0 && !reports(node))
+                .filter(node -> Nodes.isDown(node) && !reports(node))
                 .findFirst()
                 .map(node -> HostPathCopy.newBuilder()
                         .setNodeId(node.getId())
@@ -82,8 +82,9 @@ final class HostPathCopies {
                         .build());
     }
 
+    /** A node that has been off since an older release has reported nothing. */
     static boolean reports(@Nullable Node node) {
-        return node != null && NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES;
+        return node != null && NodeCapabilities.isSkep(node) && !OlderNodes.isOlder(node);
     }
 
     /** Returns the record of a mount's path with what a task has found there. */

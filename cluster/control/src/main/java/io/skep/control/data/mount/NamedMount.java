@@ -157,12 +157,8 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     /** Returns whether a mount's label asks for a volume record, whatever the policy. */
     public static boolean asksForRecord(Mount mount) {
         return label(mount).equals(PINNED)
-                || asksForReplicas(mount)
+                || label(mount).equals(REPLICATED)
                 || label(mount).equals(SharedVolumeTerms.SHARED);
-    }
-
-    public static boolean asksForReplicas(Mount mount) {
-        return label(mount).equals(REPLICATED);
     }
 
     public static String label(Mount mount) {

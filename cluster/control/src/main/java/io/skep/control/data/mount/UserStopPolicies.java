@@ -7,7 +7,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Annotations;
 import io.skep.wire.Node;
 import io.skep.wire.RestartPolicy.RestartCondition;
@@ -38,7 +37,7 @@ public final class UserStopPolicies {
                 && !TaskStates.isTerminal(task)
                 && TaskStates.isDesired(task)
                 && node != null
-                && NodeCapabilities.featureLevel(node) >= FeatureLevel.SAFEGUARDS
+                && NodeCapabilities.isSkep(node)
                 && of(state, task) != UserStopPolicy.USER_STOP_ENDS_TASK;
     }
 

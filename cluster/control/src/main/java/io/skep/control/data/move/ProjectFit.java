@@ -7,7 +7,6 @@ import io.skep.control.data.volume.DataArchitecture;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.ProjectContainer;
 import io.skep.wire.ProjectGrant;
@@ -51,8 +50,8 @@ public final class ProjectFit {
             return "project " + peer + " shares data or a namespace with " + name
                     + ", and would stay behind; protect it too, or, if node " + VolumeRecords.ownerName(state, recipe)
                     + " is lost for good, remove that";
-        } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.SAFEGUARDS) {
-            return "it runs a Skep version that cannot take projects; upgrade it";
+        } else if (!NodeCapabilities.isSkep(node)) {
+            return "it runs Docker Engine, which cannot take projects";
         } else if (DataArchitecture.differs(state, recipe.getNodeId(), node.getId())) {
             return "it has another architecture than the images of project " + name;
         }

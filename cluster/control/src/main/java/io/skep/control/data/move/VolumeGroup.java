@@ -14,7 +14,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -175,24 +174,11 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
             return "runs Docker Engine, and a move needs Skep on both nodes; copy the data yourself and run"
                     + " \"skep volume adopt\"";
         }
-        if (hasHostPath() && NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES) {
-            return "runs a Skep version that cannot move host paths; upgrade it";
-        }
-        if (volumes.stream().anyMatch(PeriodicCopies::isActive)
-                && NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES) {
-            return "runs a Skep version without periodic copies; upgrade it";
-        }
-        return NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES
-                ? "runs a Skep version without volume moves; upgrade it"
-                : null;
+        return null;
     }
 
     /** Writes a new move into the records. */
     public void start(Transaction transaction, Instant now, VolumeMove.Builder move) {
-        if (hasHostPath()) {
-            // An older leader would let the source's directory expire. obstacle() has checked the managers.
-            var _ = NodeCapabilities.useLevel(transaction, FeatureLevel.DATA_ACTIVITIES);
-        }
         boolean draining = Nodes.isDrained(transaction.state().nodes().get(sourceId));
         // Tasks that a drain has stopped do not start there again.
         boolean tasksStay = !draining

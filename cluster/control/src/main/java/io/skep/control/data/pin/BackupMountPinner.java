@@ -18,7 +18,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Annotations;
@@ -184,7 +183,7 @@ public final class BackupMountPinner implements Loop {
                 : tasks.stream().map(Task::getNodeId).distinct().toList();
         Node node = nodeIds.size() == 1 ? state.nodes().get(nodeIds.getFirst()) : null;
         return node != null
-                        && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS
+                        && NodeCapabilities.isSkep(node)
                         && (stopped || tasks.stream().anyMatch(TaskStates::hasRun))
                 ? node
                 : null;

@@ -1,8 +1,6 @@
 package io.skep.control.data.pin;
 
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -19,10 +17,7 @@ public final class UnpinnedBackups {
     /** Records the name of a volume whose record is being removed. At the limit, the oldest name is dropped. */
     static void add(Transaction transaction, VolumeRecord volume) {
         Cluster cluster = transaction.state().cluster();
-        if (cluster == null
-                || !cluster.getBackups().hasSettings()
-                || !volume.hasLastBackup()
-                || !NodeCapabilities.managersSupport(transaction.state(), FeatureLevel.APPLICATIONS)) {
+        if (cluster == null || !cluster.getBackups().hasSettings() || !volume.hasLastBackup()) {
             return;
         }
         List<String> names = new ArrayList<>(cluster.getBackups().getUnpinnedVolumesList());

@@ -18,7 +18,6 @@ import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -181,7 +180,7 @@ public final class VolumePinner implements Loop {
         if (turn.checkAll) {
             transaction.state().services().values().forEach(service -> turn.servicesToCheck.add(service.getId()));
         }
-        if (!turn.servicesToCheck.isEmpty() && FeatureLevel.inUse(transaction.state()) >= FeatureLevel.VOLUMES) {
+        if (!turn.servicesToCheck.isEmpty()) {
             for (String id : turn.servicesToCheck) {
                 Service service = transaction.state().services().get(id);
                 if (service != null) {

@@ -32,8 +32,8 @@ public final class VolumeWarnings {
             if (volume == null && mount.isBind()) {
                 if (!ProtectedMounts.isOnlyProtected(service, mount)
                         && state.tasksOfService(service.getId()).stream().anyMatch(TaskStates::hasRun)) {
-                    warnings.add("the bind " + mount.hostPath()
-                            + " is backed up only once all tasks run on one node with the current Skep");
+                    warnings.add(
+                            "the bind " + mount.hostPath() + " is backed up only once all tasks run on one Skep node");
                 }
             } else if (volume == null
                     && !service.getSpec()
@@ -45,9 +45,9 @@ public final class VolumeWarnings {
                         + mount.mount().getTarget() + ": the next task starts with a new one. Check the label "
                         + SkepLabel.BACKUP_MOUNTS.key() + ", and save any data there with skep cp");
             } else if (volume == null && mount.isAnonymous()) {
-                warnings.add("the anonymous volume at " + mount.mount().getTarget() + " is on a Docker Engine or an"
-                        + " older Skep node, which cannot pass it on: the next task starts with an empty volume."
-                        + " Save its data with skep cp, or docker cp on a Docker Engine, or upgrade the node first");
+                warnings.add("the anonymous volume at " + mount.mount().getTarget() + " is on a Docker Engine,"
+                        + " which cannot pass it on: the next task starts with an empty volume."
+                        + " Save its data with docker cp on that Docker Engine");
             } else if (volume == null) {
                 addUnpinned(state, service, mount, warnings);
             } else if (volume.getKind() == VolumeRecord.Kind.PINNED) {

@@ -4,11 +4,9 @@ import io.skep.control.data.backup.RestoreTarget;
 import io.skep.control.data.replica.SyncSupport;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.DataMeasurement;
 import io.skep.wire.Node;
@@ -166,7 +164,6 @@ public record MethodChoice(Method method, String reason) {
     }
 
     private static boolean isCapable(Node node) {
-        return Replicas.unsupported(node) == null
-                && NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES;
+        return Replicas.unsupported(node) == null;
     }
 }

@@ -22,7 +22,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -134,11 +133,11 @@ public final class VolumeRenames {
             return "node " + DisplayFormat.name(node) + " no longer has its data; try again";
         } else if (from != null && !RestoredVolumes.awaitedNodes(state, from).isEmpty()) {
             return "a node may have a newer copy than the restored cluster state knows; see \"skep volume ls\"";
-        } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS) {
+        } else if (!NodeCapabilities.isSkep(node)) {
             return "node " + DisplayFormat.name(node)
                     + (NodeCapabilities.isWindows(node)
                             ? " runs Windows; copy the data to the new volume yourself"
-                            : " runs Docker Engine or an older Skep version; upgrade it");
+                            : " runs Docker Engine; copy the data to the new volume yourself");
         }
         return ActivitySupervisor.loss(state, List.of(node.getId()));
     }
@@ -254,9 +253,7 @@ public final class VolumeRenames {
             return;
         }
         transaction.put(Kind.VOLUME, left.setRenamedTo(rename.getTo()).build());
-        if (NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES) {
-            UpdateOperations.follow(transaction, from, to.build());
-        }
+        UpdateOperations.follow(transaction, from, to.build());
     }
 
     public static void fail(Transaction transaction, VolumeRename rename, String error) {

@@ -6,11 +6,9 @@ import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.IdSource;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.CompleteCopy;
@@ -31,27 +29,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Chooses where a set is copied to. The previous copy counts until the first pass to another place has completed. */
 record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, MoveTargetCheck check) {
-    /** Returns why a node can neither send nor keep periodic copies, completing its name, or null. */
-    private @Nullable String unsupported(Node node) {
-        if (set.volumes().stream().anyMatch(VolumeRecord::hasProject)
-                && NodeCapabilities.isSkep(node)
-                && NodeCapabilities.featureLevel(node) < FeatureLevel.SAFEGUARDS) {
-            return "runs a Skep version that cannot take projects; upgrade it";
-        }
-        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES
-                ? "runs a Skep version without periodic copies; upgrade it"
-                : Replicas.unsupported(node);
-    }
 
     /** @param isDue says whether a time has come, and otherwise wakes the loop then */
     Standbys.Choice choose(Predicate<Instant> isDue) {
         Node source = state.nodes().get(set.sourceId());
-        if (source != null && unsupported(source) != null) {
-            return new Standbys.Choice(null, "its node " + DisplayFormat.name(source) + " " + unsupported(source));
+        if (source != null && Replicas.unsupported(source) != null) {
+            return new Standbys.Choice(
+                    null, "its node " + DisplayFormat.name(source) + " " + Replicas.unsupported(source));
         }
         VolumeMove move = set.switchover();
         Node required = other(move == null ? wishedId() : move.getTargetId());
-        if (required != null && unsupported(required) != null) {
+        if (required != null && Replicas.unsupported(required) != null) {
             return new Standbys.Choice(null, DisplayFormat.name(required) + ": " + unfit(required));
         }
         Node node = required == null ? best(isDue) : required;
@@ -84,8 +72,9 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
             return present;
         }
         List<Node> capable = state.nodes().values().stream()
-                .filter(node ->
-                        other(node.getId()) != null && unsupported(node) == null && Nodes.isReady(state, node.getId()))
+                .filter(node -> other(node.getId()) != null
+                        && Replicas.unsupported(node) == null
+                        && Nodes.isReady(state, node.getId()))
                 .toList();
         List<Node> fit = capable.stream().filter(node -> unfit(node) == null).toList();
         if (fit.isEmpty() && present != null) {
@@ -110,8 +99,8 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
     }
 
     private @Nullable String unfit(Node node) {
-        if (unsupported(node) != null) {
-            return "it " + unsupported(node);
+        if (Replicas.unsupported(node) != null) {
+            return "it " + Replicas.unsupported(node);
         } else if (set.shared().getRejectedIdsList().contains(node.getId())) {
             return "it failed to store the copy";
         }

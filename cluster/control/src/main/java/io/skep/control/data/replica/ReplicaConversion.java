@@ -12,11 +12,9 @@ import io.skep.control.data.volume.RestoredVolumes;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.IdSource;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
@@ -94,7 +92,7 @@ final class ReplicaConversion {
                         .setNumber(number)
                         .setSecret(HexFormat.of().formatHex(ids.randomBytes(SECRET_BYTES)))
                         .setSizeBytes(Replicas.minimumBytes(volume))
-                        .setSparse(Replicas.wouldBeSparse(state, volume))
+                        .setSparse(Replicas.wouldBeSparse(volume))
                         .setFresh(fresh)
                         .setLast(fresh));
     }
@@ -166,11 +164,7 @@ final class ReplicaConversion {
                 }
             }
             case SUCCEEDED -> {
-                if (Replicas.pair(volume).getSparse()
-                        && !Replicas.isReplicated(volume)
-                        && !useSparseLevel(transaction, volume)) {
-                    fail(transaction, now, volume, "a node with an older Skep has joined meanwhile");
-                } else if (Replicas.pair(volume).getLast()) {
+                if (Replicas.pair(volume).getLast()) {
                     Replicas.putMoved(transaction, volume, completed(state, volume, now));
                 }
             }
@@ -182,11 +176,6 @@ final class ReplicaConversion {
                         "node " + VolumeRecords.ownerName(state, volume) + ": " + report.getError());
             case UNRECOGNIZED -> {}
         }
-    }
-
-    private static boolean useSparseLevel(Transaction transaction, VolumeRecord volume) {
-        return Replicas.isUniform(transaction.state(), volume.getNodeId())
-                && NodeCapabilities.useLevel(transaction, FeatureLevel.DATA_ACTIVITIES);
     }
 
     static void fail(Transaction transaction, Instant now, VolumeRecord volume, String error) {

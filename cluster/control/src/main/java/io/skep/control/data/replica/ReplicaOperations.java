@@ -4,7 +4,6 @@ import io.skep.control.data.move.Switchover;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Shutdowns;
-import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -16,12 +15,10 @@ import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.ReplicaReport;
 import io.skep.wire.RetiredReplica;
 import io.skep.wire.RetiredReplica.Action;
-import io.skep.wire.Task;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +44,6 @@ public final class ReplicaOperations {
         }
         if (!pair.getStandbyId().isEmpty()) {
             operations.add(operation(state, volume, pair.getStandbyId(), Role.STANDBY, pair, generation));
-            pair.getImagesList().forEach(image -> operations.add(pull(state, volume, image)));
         }
         for (RetiredReplica replica : volume.getReplication().getRetiredList()) {
             Role role = switch (replica.getAction()) {
@@ -72,26 +68,11 @@ public final class ReplicaOperations {
                         .setRole(role)
                         .setPair(pair)
                         .setPeerId(peerId)
-                        .setUniform(Replicas.isUniform(state, peerId))
+                        .setUniform(true)
                         .setDemote(Switchover.awaitsDemotion(volume)
                                 || (role == Role.PRIMARY && Shutdowns.demotes(state, pair)))
                         .putAllLabels(volume.getLabelsMap()))
                 .build();
-    }
-
-    private static VolumeOperation pull(ClusterState state, VolumeRecord volume, String image) {
-        String auth = state.tasksOfVolume(volume.getName()).stream()
-                .filter(task -> task.getSpec().getContainer().getImage().equals(image))
-                .max(Comparator.comparing(TaskStates::createdAt).thenComparing(Task::getId))
-                .map(task -> task.getSpec().getContainer().getPullOptions().getRegistryAuth())
-                .orElse("");
-        ReplicaPair pair = Replicas.pair(volume);
-        VolumeOperation.Builder operation = VolumeOperation.newBuilder()
-                .setId(String.join("/", pair.getId(), "pull", pair.getStandbyId(), image))
-                .setNodeId(pair.getStandbyId())
-                .addVolumes(VolumeRecords.newClaim(volume, List.of()));
-        operation.getPullBuilder().addImagesBuilder().setReference(image).setRegistryAuth(auth);
-        return operation.build();
     }
 
     /** Applies the report of a current operation, and returns whether its event is accepted. */

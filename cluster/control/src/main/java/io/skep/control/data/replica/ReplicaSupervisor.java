@@ -16,7 +16,6 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.ActivityLease;
@@ -120,7 +119,7 @@ public final class ReplicaSupervisor implements Loop {
         if (urgent || (wake != null && !wake.isAfter(now))) {
             urgent = false;
             wake = null;
-            if (!names.isEmpty() && FeatureLevel.inUse(transaction.state()) >= FeatureLevel.OBSERVED_APPS) {
+            if (!names.isEmpty()) {
                 plan(transaction, now);
             }
         } else if (stale) {

@@ -8,11 +8,9 @@ import io.skep.control.data.volume.HostPathMoves;
 import io.skep.control.data.volume.ReplicaObstacles;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
@@ -246,20 +244,7 @@ final class StandbyChoice {
                         .setEncrypted(owner.getDescription().getEncryptsReplicas()
                                 && standby.getDescription().getEncryptsReplicas())
                         .setPrimaryAddress(owner.getStatus().getAddr())
-                        .setStandbyAddress(standby.getStatus().getAddr())
-                        .clearImages()
-                        .addAllImages(images(standby)));
-    }
-
-    /** Newer nodes pull the images when they confirm that they could start the tasks. */
-    private List<String> images(Node standby) {
-        return NodeCapabilities.featureLevel(standby) >= FeatureLevel.DATA_ACTIVITIES
-                ? List.of()
-                : group.tasks().stream()
-                        .map(task -> task.getSpec().getContainer().getImage())
-                        .distinct()
-                        .sorted()
-                        .toList();
+                        .setStandbyAddress(standby.getStatus().getAddr()));
     }
 
     private String shortage(VolumeRecord volume) {

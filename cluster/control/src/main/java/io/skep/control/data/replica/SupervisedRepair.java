@@ -10,13 +10,10 @@ import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
@@ -65,8 +62,6 @@ public record SupervisedRepair(VolumeRecord volume) implements SupervisedOperati
             return "it is not replicated synchronously, so it has no file system of its own";
         } else if (owner == null || !Nodes.isReady(state, owner.getId()) || pair.getState() == State.RECOVERING) {
             return "its node is down, or does not use it; see \"skep status\"";
-        } else if (NodeCapabilities.featureLevel(owner) < FeatureLevel.DATA_ACTIVITIES) {
-            return "upgrade Skep on node " + DisplayFormat.name(owner) + " first";
         } else if (fromId.isEmpty()) {
             return null;
         } else if (fromId.equals(pair.getStandbyId())) {

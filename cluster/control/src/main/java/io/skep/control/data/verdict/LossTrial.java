@@ -408,7 +408,7 @@ final class LossTrial {
         String name = DisplayFormat.name(target);
         StandbyCheck check = StandbyDuties.check(target, service);
         if (!StandbyDuties.areCheckedBy(target)) {
-            return name + " cannot confirm that it could start it; that needs the current Skep";
+            return name + " cannot confirm that it could start it; that needs Skep";
         } else if (check == null) {
             return name + " has not confirmed that it could start it";
         }

@@ -10,10 +10,8 @@ import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
-import io.skep.control.model.StandbyDuties;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
@@ -27,16 +25,12 @@ final class ProtectionAdvice {
     /** The nodes that run Skep and containers. */
     private final List<Node> nodes;
 
-    private final boolean isCurrent;
-
     ProtectionAdvice(ClusterState state) {
         this.state = state;
         this.nodes = state.nodes().values().stream()
                 .filter(node -> NodeCapabilities.isSkep(node)
                         && Nodes.withoutExecutor(node).isEmpty())
                 .toList();
-        this.isCurrent = NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)
-                && nodes.stream().filter(StandbyDuties::areCheckedBy).count() > 1;
     }
 
     /** Returns the steps for data, the one that this cluster can take at once first. */
@@ -76,12 +70,10 @@ final class ProtectionAdvice {
                     "");
         } else if (ProtectedMounts.isProtected(state, stack)) {
             return new Hint("see why it is not copied", "skep stack protect --dry-run " + ShellWords.quote(stack));
-        } else if (isCurrent && !stack.isEmpty()) {
+        } else if (!stack.isEmpty()) {
             return new Hint(text, "skep stack protect " + ShellWords.quote(stack));
         } else if (volume != null && volume.getHostPath().isEmpty() && hasDrbdPair(volume.getNodeId())) {
             return new Hint(text, "skep volume replicate " + volume.getName());
-        } else if (!isCurrent) {
-            return new Hint("upgrade Skep on all nodes, to keep a copy on another one", "");
         }
         return volume == null
                 ? new Hint("deploy it as a stack, and protect that", "")

@@ -4,7 +4,6 @@ import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import java.util.stream.Stream;
@@ -31,7 +30,7 @@ final class Survivors {
         return state.volumes().values().stream()
                 .filter(volume -> volume.getNodeId().equals(lostId) && PeriodicCopies.hasCopy(volume))
                 .flatMap(volume -> Stream.ofNullable(state.nodes().get(PeriodicCopies.standbyId(volume))))
-                .filter(node -> Nodes.isReady(node) && NodeCapabilities.featureLevel(node) >= FeatureLevel.SAFEGUARDS);
+                .filter(node -> Nodes.isReady(node) && NodeCapabilities.isSkep(node));
     }
 
     /** The state in a repository may be from before the protection, so it promises nothing. */

@@ -9,7 +9,6 @@ import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Mount;
@@ -63,7 +62,7 @@ public final class AnonymousVolumes {
 
     /** Returns whether a node can turn an anonymous volume into a named one. */
     static boolean canTakeOver(@Nullable Node node) {
-        return node != null && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS;
+        return node != null && NodeCapabilities.isSkep(node);
     }
 
     /**

@@ -9,10 +9,8 @@ import io.skep.control.data.DataUsers;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.ManagedBinds;
 import io.skep.control.data.mount.NamedMount;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -58,8 +56,6 @@ public final class HostPathMoves {
         } else if (data != null && data.getShared()) {
             return path + " is on a shared file system; to change the node, run \"skep volume adopt " + volume.getName()
                     + " --node NODE\"";
-        } else if (!NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)) {
-            return "a manager runs a Skep version that cannot move the host path " + path + "; upgrade it";
         }
         for (Service service : DataUsers.ofHostPath(state, volume)) {
             for (Mount mount : DataUsers.mountsIn(volume, service)) {

@@ -16,6 +16,9 @@ import java.util.function.Predicate;
 
 /** Relates the mounts of tasks to their {@link DataRecords}. */
 public final class RecordedMounts {
+    /** The first storage format with records. */
+    private static final int FIRST_LEVEL = 6;
+
     private RecordedMounts() {}
 
     /**
@@ -56,11 +59,14 @@ public final class RecordedMounts {
         return bySlot.values().stream().sorted(byAge).toList();
     }
 
-    /**
-     * Returns all records, by source. Until the cluster stores them, they are derived from the tasks of its services.
-     */
+    /** Returns false for state from before the records existed, until a leader has migrated it. */
+    public static boolean areStored(ClusterState state) {
+        return FeatureLevel.inUse(state) >= FIRST_LEVEL;
+    }
+
+    /** Returns all records, by source. For an old backup, they are derived from the tasks of its services. */
     public static List<DataRecord> records(ClusterState state) {
-        if (state.dataRecords().size() > 0 || FeatureLevel.inUse(state) >= FeatureLevel.OBSERVED_APPS) {
+        if (state.dataRecords().size() > 0 || areStored(state)) {
             return state.dataRecords().values().stream()
                     .sorted(Comparator.comparing(DataRecord::getSource))
                     .toList();

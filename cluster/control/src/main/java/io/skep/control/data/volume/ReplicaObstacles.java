@@ -4,11 +4,9 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.text.ShellWords;
 import io.skep.common.volume.OldDataAdvice;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
@@ -83,11 +81,8 @@ public final class ReplicaObstacles {
                 "skep volume adopt " + volume.getName() + " --node " + ShellWords.quote(standby));
     }
 
-    /** Returns why the format or an earlier replica of a volume keeps a node from becoming its standby, or null. */
+    /** Returns why an earlier replica of a volume keeps a node from becoming its standby, or null. */
     public static @Nullable String occupied(VolumeRecord volume, Node node) {
-        if (Replicas.pair(volume).getSparse() && NodeCapabilities.featureLevel(node) == FeatureLevel.OBSERVED_APPS) {
-            return "it runs a Skep version without sparse replicas; upgrade it";
-        }
         return volume.getReplication().getRetiredList().stream()
                 .filter(replica -> replica.getNodeId().equals(node.getId())
                         && replica.getPair()

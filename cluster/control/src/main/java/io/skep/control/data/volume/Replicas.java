@@ -7,7 +7,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
@@ -22,7 +21,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,26 +97,14 @@ public final class Replicas {
     }
 
     /** Returns whether a new replica of a volume would be sparse. The size label asks for reserved space. */
-    public static boolean wouldBeSparse(ClusterState state, VolumeRecord volume) {
-        return !volume.containsLabels(SkepLabel.VOLUME_SIZE.key()) && isUniform(state, "");
-    }
-
-    /** Returns whether the managers, and a peer or else all nodes that could become one, are newer than 0.4.0. */
-    public static boolean isUniform(ClusterState state, String peerId) {
-        Stream<Node> peers = peerId.isEmpty()
-                ? state.nodes().values().stream()
-                        .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS)
-                : Stream.ofNullable(state.nodes().get(peerId));
-        return NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)
-                && peers.allMatch(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES);
+    public static boolean wouldBeSparse(VolumeRecord volume) {
+        return !volume.containsLabels(SkepLabel.VOLUME_SIZE.key());
     }
 
     /** Returns why a node can have no replica, completing its name, or null. */
     public static @Nullable String unsupported(Node node) {
         if (!NodeCapabilities.isSkep(node)) {
             return "runs Docker Engine";
-        } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS) {
-            return "runs a Skep version without replication";
         }
         return Nodes.withoutExecutor(node).isEmpty() ? null : "has no container engine";
     }

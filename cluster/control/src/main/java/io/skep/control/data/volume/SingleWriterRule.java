@@ -8,7 +8,6 @@ import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
@@ -90,6 +89,6 @@ final class SingleWriterRule {
 
     private static boolean checksFiles(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());
-        return node != null && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS;
+        return node != null && NodeCapabilities.isSkep(node);
     }
 }

@@ -5,10 +5,8 @@ import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.pin.VolumeEnforcer;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
@@ -65,9 +63,7 @@ public final class VolumeRecords {
         }
         if (SharedVolumeRules.isShared(volume)) {
             next.clearFileSystemId();
-            if (NodeCapabilities.managersSupport(state, FeatureLevel.APPLICATIONS)) {
-                next.setDataGeneration(next.getGeneration());
-            }
+            next.setDataGeneration(next.getGeneration());
         } else if (state.nodes().get(volume.getNodeId()) != null && !Replicas.isReplicated(volume)) {
             next.addStaleCopies(StaleCopy.newBuilder()
                     .setNodeId(volume.getNodeId())

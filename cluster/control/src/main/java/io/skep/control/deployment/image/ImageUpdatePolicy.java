@@ -81,17 +81,6 @@ public record ImageUpdatePolicy(
         return of(mode, settings);
     }
 
-    /** Returns whether a policy needs a version in a tag that feature level 5 does not read as one. */
-    public static boolean hasExtendedTag(ServiceSpec spec) {
-        String tag = UpdatedImages.tag(spec.getTask().getContainer().getImage());
-        return spec.getAnnotations()
-                        .getLabelsOrDefault(SkepLabel.UPDATE.key(), "")
-                        .strip()
-                        .matches("(?i)patch|minor")
-                && VersionTag.parse(tag).isPresent()
-                && !tag.matches("[vV]?[0-9]+(\\.[0-9]+){0,3}([-_].+)?");
-    }
-
     public static Map<String, String> defaults(ClusterState state) {
         Cluster cluster = state.cluster();
         return cluster == null ? Map.of() : cluster.getImageUpdateDefaultsMap();

@@ -5,14 +5,12 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Rehearsal;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
 import io.skep.wire.ImageWatch;
 import io.skep.wire.Service;
-import io.skep.wire.UpdateServiceRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -35,11 +33,7 @@ public final class ImageWatches {
         Service service =
                 Objects.requireNonNull(state.services().get(result.getService().getId()));
         ImageUpdatePolicy policy = validPolicy(state, before, service);
-        // A rollback can bring back a label that an earlier release stored, without passing the feature gate.
-        if (policy == null
-                || Rehearsal.isActive(state)
-                || (command.getUpdateService().getRollback() == UpdateServiceRequest.Rollback.PREVIOUS
-                        && FeatureLevel.inUse(state) < SkepLabel.UPDATE.level())) {
+        if (policy == null || Rehearsal.isActive(state)) {
             return result;
         }
         ImageWatch known = state.imageWatches().get(service.getId());

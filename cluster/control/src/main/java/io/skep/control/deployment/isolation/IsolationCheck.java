@@ -103,9 +103,8 @@ public final class IsolationCheck {
                     "service " + spec.getAnnotations().getName()
                             + " needs a Windows node, which cannot isolate tasks; move it to a stack without safe updates, or constrain it to node.platform.os==linux");
         } else if (needsMore && !unsupported.isEmpty()) {
-            obstacles.add(
-                    "service " + spec.getAnnotations().getName() + " needs node " + unsupported.getFirst()
-                            + ", which cannot isolate tasks; install the current Skep there, or change the service's placement");
+            obstacles.add("service " + spec.getAnnotations().getName() + " needs node " + unsupported.getFirst()
+                    + ", which cannot isolate tasks; install Skep there, or change the service's placement");
         }
     }
 

@@ -6,7 +6,6 @@ import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
@@ -94,9 +93,7 @@ public final class StackIsolation {
     }
 
     public static boolean isSupportedBy(@Nullable Node node) {
-        return node != null
-                && NodeCapabilities.isSkep(node)
-                && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS;
+        return node != null && NodeCapabilities.isSkep(node);
     }
 
     /** Returns whether the proxy holds the requests that a service does not accept. This precedes its isolation. */

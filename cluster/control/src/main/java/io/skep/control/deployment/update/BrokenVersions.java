@@ -1,11 +1,9 @@
 package io.skep.control.deployment.update;
 
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.service.orchestrator.TaskFreshness;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
@@ -31,9 +29,7 @@ final class BrokenVersions {
         StackHealth health = new StackHealth(
                 state, update.clone().setSince(ProtoTimes.timestamp(now)).build(), now, now, _ -> true);
         history.entry(history.beforeEdits(history.current()))
-                .filter(current -> !StackHistory.isRollback(current)
-                        && isBroken(state, now, health, current)
-                        && NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES))
+                .filter(current -> !StackHistory.isRollback(current) && isBroken(state, now, health, current))
                 .ifPresent(current -> update.setBrokenPredecessor(current.getNumber()));
     }
 

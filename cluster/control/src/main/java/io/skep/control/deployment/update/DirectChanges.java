@@ -5,11 +5,9 @@ import io.skep.common.label.StackLabels;
 import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.LiveCopies;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Annotations;
@@ -65,7 +63,7 @@ public final class DirectChanges {
         ServiceSpec next = spec(transaction.state().services().get(id));
         // A new label moves a service from one stack to another.
         for (String stack : new TreeSet<>(List.of(stack(old), stack(next)))) {
-            if (!stack.isEmpty() && !old.equals(next) && useHistory(transaction)) {
+            if (!stack.isEmpty() && !old.equals(next)) {
                 StackUpdate.Builder change = StackUpdate.newBuilder()
                         .setStack(stack)
                         .setDirect(scalesOrRestarts(old, next) ? Direct.EDIT : kind(next))
@@ -78,12 +76,6 @@ public final class DirectChanges {
                 record(transaction, now, before, command.hasCaller() ? change.setCaller(command.getCaller()) : change);
             }
         }
-    }
-
-    /** A leader of release 0.4 would count these entries as deployments, and drop real ones for them. */
-    private static boolean useHistory(Transaction transaction) {
-        return NodeCapabilities.managersSupport(transaction.state(), FeatureLevel.DATA_ACTIVITIES)
-                && NodeCapabilities.useLevel(transaction, FeatureLevel.OBSERVED_APPS);
     }
 
     private static boolean scalesOrRestarts(ServiceSpec old, ServiceSpec next) {

@@ -7,13 +7,11 @@ import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.DeploymentPolicies;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.DataUse;
 import io.skep.wire.Node;
@@ -68,8 +66,7 @@ final class ImagePulls {
                 })
                 .toList();
         ImagePulls pulls = new ImagePulls(before, services, update);
-        if (!(always || pulls.mayStopTasks())
-                || !NodeCapabilities.managersSupport(before, FeatureLevel.DATA_ACTIVITIES)) {
+        if (!(always || pulls.mayStopTasks())) {
             return List.of();
         }
         Map<String, NodeWork.Builder> byNode = new TreeMap<>();

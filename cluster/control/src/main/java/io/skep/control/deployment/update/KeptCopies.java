@@ -4,14 +4,11 @@ import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.common.volume.OldData;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.wire.Node;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
@@ -84,20 +81,12 @@ public final class KeptCopies {
         return update.getPhase() != Phase.ROLLED_BACK
                 ? List.of()
                 : works(update, Copy.RESTORED)
-                        .filter(work -> isCurrentRelease(state, work)
+                        .filter(work -> state.nodes().get(work.getNodeId()) != null
                                 && work.getVolumesList().stream()
                                         .map(claim -> keptName(update, claim.getName()))
                                         .allMatch(name -> state.volumes().get(name) == null
                                                 && state.dataRecords().get(name) == null))
                         .toList();
-    }
-
-    /** Returns whether a node deletes failed data, and reports a copy that was used before. */
-    static boolean isCurrentRelease(ClusterState state, NodeWork work) {
-        Node node = state.nodes().get(work.getNodeId());
-        return node != null
-                && NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS
-                && NodeCapabilities.managersSupport(state, FeatureLevel.OBSERVED_APPS);
     }
 
     /** Returns whether an unfinished rollback is about to restore a deployment's copy or specs. */

@@ -1,13 +1,11 @@
 package io.skep.control.deployment.update;
 
 import io.skep.control.model.Loop;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.service.dependency.DependencyStartup;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -43,8 +41,7 @@ final class LateVerdicts implements Loop {
 
     /** Lists the changed services of a finishing deployment that still need a verdict. */
     static void defer(ClusterState state, StackUpdate.Builder update, Predicate<Service> unjudged) {
-        if (update.getPhase() == Phase.STARTING
-                && NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)) {
+        if (update.getPhase() == Phase.STARTING) {
             services(state, update.getAppliedList())
                     .filter(unjudged)
                     .map(DisplayFormat::serviceName)

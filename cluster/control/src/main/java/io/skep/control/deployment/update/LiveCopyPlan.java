@@ -15,7 +15,6 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
@@ -158,8 +157,8 @@ final class LiveCopyPlan {
         String node = "node " + VolumeRecords.ownerName(state, volume);
         if (owner == null || Nodes.isDown(owner)) {
             return node + " is down";
-        } else if (NodeCapabilities.featureLevel(owner) < FeatureLevel.DATA_ACTIVITIES) {
-            return node + " runs an older Skep; upgrade it";
+        } else if (!NodeCapabilities.isSkep(owner)) {
+            return node + "  runs Docker Engine";
         }
         ActivityConflict conflict = activities.conflict(Activity.of(ActivityKind.BACKUP, volume.getName()));
         return conflict == null ? null : conflict.blocker().title() + " is in progress";

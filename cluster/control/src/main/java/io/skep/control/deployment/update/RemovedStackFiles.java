@@ -2,10 +2,8 @@ package io.skep.control.deployment.update;
 
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.login.DashboardLogins;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.AccessRule;
@@ -48,10 +46,6 @@ public final class RemovedStackFiles {
             return "";
         }
         if (!kept.hasRemoval()) {
-            // An older manager would show them to later operators too.
-            if (!NodeCapabilities.managersSupport(state, FeatureLevel.SAFEGUARDS)) {
-                return "";
-            }
             transaction.put(
                     Kind.STACK_SOURCE,
                     kept.toBuilder()

@@ -2,7 +2,6 @@ package io.skep.control.deployment.update;
 
 import io.skep.common.image.UpdatedImages;
 import io.skep.control.data.mount.NamedMount;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -66,7 +65,6 @@ final class RollbackTarget {
         } else {
             update.addAllUnrestoredVolumes(KeptCopies.volumes(undone, Copy.RESTORED));
             update.setLiveCopy(undone.getLiveCopy()).addAllUncopied(undone.getUncopiedList());
-            warnAboutOlderNodes(undone);
             BrokenVersions.before(history, undone)
                     .filter(KeptCopies::exists)
                     .ifPresent(broken -> update.addNotes("WARNING: deployment " + broken.getNumber()
@@ -91,18 +89,6 @@ final class RollbackTarget {
                         + " needs volume " + mount.name() + ", which was renamed; first run \"skep volume rename "
                         + renamed.getName() + " " + mount.name() + "\"");
             }
-        }
-    }
-
-    private void warnAboutOlderNodes(StackUpdate undone) {
-        if (history.last(each -> isAbandonedRestore(each)
-                        && (each.equals(undone) || each.getUndoes().equals(undone.getId())))
-                .isPresent()) {
-            KeptCopies.works(undone, Copy.COMPLETE)
-                    .filter(work -> !KeptCopies.isCurrentRelease(state, work))
-                    .forEach(work -> update.addNotes("WARNING: check the data on node "
-                            + VolumeRecords.nodeName(state, work.getNodeId())
-                            + ": an older Skep does not report whether the abandoned restore had used its copy"));
         }
     }
 

@@ -18,7 +18,6 @@ import io.skep.control.service.job.JobRuns;
 import io.skep.control.service.rotation.DataVersion;
 import io.skep.control.service.rotation.SpecVersions;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
@@ -127,7 +126,7 @@ final class UpdatePlan {
     }
 
     static boolean canTakePart(Node node) {
-        return NodeCapabilities.isSkep(node) && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS;
+        return NodeCapabilities.isSkep(node);
     }
 
     boolean protectsData() {

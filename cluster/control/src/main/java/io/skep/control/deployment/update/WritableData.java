@@ -15,7 +15,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AnonymousVolume;
 import io.skep.wire.DataRecord;
@@ -214,7 +213,7 @@ final class WritableData {
             return "is on a Windows node; move its service to a stack without safe updates";
         } else if (owner != null && !UpdatePlan.canTakePart(owner)) {
             return "is on node " + DisplayFormat.name(owner)
-                    + ", which runs Docker Engine or an older Skep; upgrade the node";
+                    + ", which runs Docker Engine; move the service to a Skep node";
         }
         return volume.getHostPath().isEmpty() ? null : hostPathProblem(volume, owner);
     }
@@ -229,9 +228,9 @@ final class WritableData {
             return "may not be restored by you: " + denial;
         }
         DataRecord data = before.dataRecords().get(volume.getHostPath());
-        if (owner != null && NodeCapabilities.featureLevel(owner) < FeatureLevel.DATA_ACTIVITIES) {
+        if (owner != null && !NodeCapabilities.isSkep(owner)) {
             return "is on node " + DisplayFormat.name(owner)
-                    + ", whose Skep version cannot copy host paths; upgrade the node";
+                    + ", which runs Docker Engine and cannot copy host paths; move the service to a Skep node";
         } else if (data != null && data.getShared()) {
             return "is on shared storage; use a local disk";
         }

@@ -1,10 +1,10 @@
 package io.skep.control.network.alias;
 
 import io.skep.control.model.Loop;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.NetworkAttachment;
@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies a change of {@link ServiceAliases} to the tasks that are already allocated.
  *
- * <p>Tasks on Docker Engines and earlier Skep releases keep their aliases: these nodes would ignore the change, and a
- * Docker Engine interrupts a task's start when the task changes. The current nodes of a network resolve the
- * {@link MissingAliases} of such tasks themselves, and receive them with their own attachments.
+ * <p>Tasks on Docker Engines keep their aliases: these nodes would ignore the change, and a Docker Engine interrupts a
+ * task's start when the task changes. The current nodes of a network resolve the {@link MissingAliases} of such tasks
+ * themselves, and receive them with their own attachments.
  */
 public final class AliasUpdater implements Loop {
     private final Set<String> dirtyTasks = new LinkedHashSet<>();
@@ -59,7 +59,7 @@ public final class AliasUpdater implements Loop {
     }
 
     private static boolean appliesChanges(@Nullable Node node) {
-        return node != null && node.getDescription().getFeatureLevel() >= FeatureLevel.APPLICATIONS;
+        return node != null && NodeCapabilities.isSkep(node);
     }
 
     private void mark(Collection<Task> tasks) {

@@ -1,9 +1,7 @@
 package io.skep.control.network.allocator;
 
 import io.skep.common.network.Subnet;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -79,8 +77,7 @@ final class FormerAddresses {
         }
         unsaved = false;
         List<FormerAddress> all = List.copyOf(entries.values());
-        if (!all.equals(cluster.getFormerAddressesList())
-                && NodeCapabilities.managersSupport(transaction.state(), FeatureLevel.DATA_ACTIVITIES)) {
+        if (!all.equals(cluster.getFormerAddressesList())) {
             transaction.put(
                     Kind.CLUSTER,
                     cluster.toBuilder()

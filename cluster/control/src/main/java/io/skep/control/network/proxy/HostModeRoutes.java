@@ -1,9 +1,6 @@
 package io.skep.control.network.proxy;
 
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.PlatformMatcher;
-import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProxyRule;
 import io.skep.wire.ProxySpec;
@@ -22,13 +19,9 @@ final class HostModeRoutes {
     private HostModeRoutes() {}
 
     /** Returns whether a service's routes lead to its nodes, provided that it publishes all their ports there. */
-    static boolean mayApply(ClusterState state, ServiceSpec spec) {
+    static boolean mayApply(ServiceSpec spec) {
         return spec.getEndpoint().getPortsList().stream().anyMatch(HostModeRoutes::isFixedHostPort)
-                && PlatformMatcher.requiresWindows(spec.getTask().getPlacement())
-                // Older nodes would lose the routes.
-                && state.nodes().values().stream()
-                        .filter(NodeCapabilities::isSkep)
-                        .allMatch(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS);
+                && PlatformMatcher.requiresWindows(spec.getTask().getPlacement());
     }
 
     /** Returns the routes with the published ports in place of the container's, or null if one is not published. */

@@ -51,15 +51,4 @@ public final class PassedIdentity {
     private static String name(ProxyRule rule) {
         return rule.getHosts(0) + rule.getPath();
     }
-
-    static boolean isIn(ProxySpec proxy) {
-        return ProxyRules.of(proxy).stream().anyMatch(rule -> rule.getOptions().getPassIdentity());
-    }
-
-    /** Takes a route as a client has sent it, without its rule. */
-    static boolean isIn(ExternalRoute route) {
-        return route.getSettingsOrDefault("options", "")
-                .toLowerCase(Locale.ROOT)
-                .contains(OPTION);
-    }
 }

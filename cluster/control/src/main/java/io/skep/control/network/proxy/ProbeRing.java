@@ -8,7 +8,6 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.project.Project;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.DeclaredPort;
 import io.skep.wire.HostOptions.BoundPort;
 import io.skep.wire.Node;
@@ -45,10 +44,7 @@ public record ProbeRing(List<Node> nodes) {
 
     /** An older proxy would take probes for clients' requests. */
     private static boolean isMember(Node node) {
-        return Nodes.isReady(node)
-                && !node.getStatus().getAddr().isEmpty()
-                && NodeCapabilities.runsProxy(node)
-                && NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES;
+        return Nodes.isReady(node) && !node.getStatus().getAddr().isEmpty() && NodeCapabilities.runsProxy(node);
     }
 
     /** Returns the nodes through which applications are probed regularly. */

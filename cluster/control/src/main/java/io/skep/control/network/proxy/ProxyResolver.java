@@ -112,7 +112,7 @@ public final class ProxyResolver {
         if (isOnHost(state, spec)) {
             return routed.setProxy(proxy.toBuilder().setHostPort(port)).build();
         }
-        ProxySpec direct = HostModeRoutes.mayApply(state, spec) ? HostModeRoutes.of(spec, proxy, port) : null;
+        ProxySpec direct = HostModeRoutes.mayApply(spec) ? HostModeRoutes.of(spec, proxy, port) : null;
         if (direct != null) {
             return routed.setProxy(direct).build();
         }

@@ -107,18 +107,6 @@ public record JobSchedule(
         }
     }
 
-    /** Returns whether a spec's schedule has {@code @every} or {@code ?}, which feature level 4 cannot read. */
-    public static boolean hasExtendedSyntax(ServiceSpec spec) {
-        String expression = spec.getAnnotations().getLabelsOrDefault(SkepLabel.SCHEDULE.key(), "");
-        return IntervalSchedule.matches(expression) || expression.contains("?");
-    }
-
-    /** Returns whether a spec's schedule is {@code @manual} or has several expressions, which level 5 cannot read. */
-    public static boolean hasTriggerSyntax(ServiceSpec spec) {
-        String expression = spec.getAnnotations().getLabelsOrDefault(SkepLabel.SCHEDULE.key(), "");
-        return isManual(expression) || expression.contains(";");
-    }
-
     private static boolean isManual(String expression) {
         return expression.strip().equalsIgnoreCase(MANUAL);
     }

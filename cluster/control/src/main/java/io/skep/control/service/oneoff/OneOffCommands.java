@@ -60,7 +60,7 @@ public final class OneOffCommands {
     /** Validates a spec as for an update of the service, and resolves its references. */
     @FunctionalInterface
     public interface SpecCheck {
-        ServiceSpec resolved(ClusterState state, Instant now, Service service, ServiceSpec spec);
+        ServiceSpec resolved(ClusterState state, Service service, ServiceSpec spec);
     }
 
     public OneOffCommands(IdSource ids, SpecCheck specs) {
@@ -109,7 +109,7 @@ public final class OneOffCommands {
         Service service = request.hasVariant()
                 ? deployed.toBuilder()
                         .setSpec(specs.resolved(
-                                state, now, deployed, request.getVariant().getSpec()))
+                                state, deployed, request.getVariant().getSpec()))
                         .build()
                 : deployed;
         admit(state, service);

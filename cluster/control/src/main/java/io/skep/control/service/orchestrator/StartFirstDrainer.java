@@ -4,13 +4,11 @@ import io.skep.control.model.Constraints;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkModes;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Handover;
@@ -66,16 +64,7 @@ public final class StartFirstDrainer implements Loop {
                 // Such a replacement would wait for this task to stop, or for the volume to move.
                 && task.getVolumeClaimsList().stream()
                         .allMatch(claim -> claim.getKind() == VolumeRecord.Kind.SHARED && !claim.getWriter())
-                && !MoveLabels.drainTimeout(service.getSpec()).isZero()
-                && managersSupportHandover(state);
-    }
-
-    /**
-     * A drain must not fail or raise the feature level, so it stops tasks first while there is an older manager. One
-     * that joins later ignores the mark, and stops the task if it becomes the leader.
-     */
-    private static boolean managersSupportHandover(ClusterState state) {
-        return NodeCapabilities.managersSupport(state, FeatureLevel.VOLUMES);
+                && !MoveLabels.drainTimeout(service.getSpec()).isZero();
     }
 
     private static boolean isDrained(@Nullable Node node) {

@@ -30,7 +30,7 @@ final class NetworkPlacement {
     private static final VolumeObstacle NO_ISOLATION = new VolumeObstacle(
             WaitingReason.ISOLATION,
             "waiting for a node that can isolate the task during its stack's safe update",
-            List.of(new Hint("install the current Skep on a node that can run it", "")));
+            List.of(new Hint("install Skep on a node that can run it", "")));
 
     private final ClusterState state;
     private final Task task;

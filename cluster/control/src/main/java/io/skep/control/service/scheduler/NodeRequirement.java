@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param generics the kinds of generic resource that a node must have
  * @param reserves whether the task reserves CPU or memory
  * @param levels the labels to spread tasks over, outermost first
- * @param features the spec fields that older nodes would ignore
+ * @param features the spec fields that Docker Engines would ignore
  * @param hostOptions the devices and other options that only Skep nodes provide
  * @param windowsLimits what keeps the task off Windows nodes
  */

@@ -1,10 +1,8 @@
 package io.skep.control.service.scheduler;
 
-import io.skep.common.label.SkepLabel;
 import io.skep.control.model.EngineVersion;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.NodeCapabilities;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
@@ -12,29 +10,28 @@ import io.skep.wire.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A part of a task spec that older nodes would ignore. Tasks that use it are placed only on nodes that support it. */
+/**
+ * A part of a task spec that Docker Engines, or old ones, would ignore. Tasks that use it are placed only on nodes that
+ * support it.
+ */
 public enum TaskFeature {
-    SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29),
-    SHIPPED_FILES("files from the project directory", SkepLabel.FILES.level(), TaskFeature.NO_DOCKER),
-    ONE_OFF("the commands of skep run", FeatureLevel.OBSERVED_APPS, TaskFeature.NO_DOCKER),
-    ONE_OFF_SERVER(
-            "the names and bound ports of skep compose run", FeatureLevel.DATA_ACTIVITIES, TaskFeature.NO_DOCKER),
-    PROXY("routes of the HTTPS proxy", FeatureLevel.APPLICATIONS, 17),
-    PROXY_BESIDE_PORTS("proxy routes beside other published ports", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER),
-    PROXY_PORTS("proxy routes to several ports", FeatureLevel.OBSERVED_APPS, 17),
-    /** Other nodes give every task on the ingress network outside access. */
-    PROXY_TO_INTERNAL(
-            "proxy routes to a service with only internal networks", FeatureLevel.OBSERVED_APPS, TaskFeature.NO_DOCKER);
+    SWAP_LIMITS("--memory-swap and --memory-swappiness", 29),
+    SHIPPED_FILES("files from the project directory", TaskFeature.NO_DOCKER),
+    ONE_OFF("the commands of skep run", TaskFeature.NO_DOCKER),
+    ONE_OFF_SERVER("the names and bound ports of skep compose run", TaskFeature.NO_DOCKER),
+    PROXY("routes of the HTTPS proxy", 17),
+    PROXY_BESIDE_PORTS("proxy routes beside other published ports", TaskFeature.NO_DOCKER),
+    PROXY_PORTS("proxy routes to several ports", 17),
+    /** Docker Engines give every task on the ingress network outside access. */
+    PROXY_TO_INTERNAL("proxy routes to a service with only internal networks", TaskFeature.NO_DOCKER);
 
     private static final int NO_DOCKER = 0;
 
     private final String options;
-    private final int level;
     private final int dockerMajor;
 
-    TaskFeature(String options, int level, int dockerMajor) {
+    TaskFeature(String options, int dockerMajor) {
         this.options = options;
-        this.level = level;
         this.dockerMajor = dockerMajor;
     }
 
@@ -76,7 +73,7 @@ public enum TaskFeature {
 
     boolean isSupportedBy(Node node) {
         if (NodeCapabilities.isSkep(node)) {
-            return NodeCapabilities.featureLevel(node) >= level;
+            return true;
         }
         if (this == PROXY_BESIDE_PORTS && NodeCapabilities.isWindows(node)) {
             // Unlike Linux, it does not filter a task's ingress address.
@@ -87,7 +84,6 @@ public enum TaskFeature {
     }
 
     public String requirement() {
-        return options + " need Skep with feature level " + level
-                + (dockerMajor == NO_DOCKER ? "" : " or Docker Engine " + dockerMajor);
+        return options + " need Skep" + (dockerMajor == NO_DOCKER ? "" : " or Docker Engine " + dockerMajor);
     }
 }

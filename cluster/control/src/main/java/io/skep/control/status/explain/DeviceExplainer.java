@@ -4,7 +4,6 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.common.container.CdiNames;
 import io.skep.common.text.EditDistance;
 import io.skep.control.model.HostOptionSupport;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.HostOptions;
@@ -27,13 +26,12 @@ final class DeviceExplainer {
 
     private DeviceExplainer() {}
 
-    static String unsupported(Node node) {
-        return (NodeCapabilities.isSkep(node) ? "this Skep version" : "a Docker Engine")
-                + " cannot apply the container options in the service's io.skep labels";
+    static String unsupported() {
+        return "a Docker Engine cannot apply the container options in the service's io.skep labels";
     }
 
     static Hint unsupportedHint() {
-        return new Hint("add a node that runs the current Skep version, or remove those labels from the service", "");
+        return new Hint("add a node that runs Skep, or remove those labels from the service", "");
     }
 
     static String missing(HostOptions options, Node node) {

@@ -105,7 +105,7 @@ final class PlacementExplainer {
                 TaskFeature missing = filters.requirement().missingFeature(node);
                 yield missing == null ? "" : "engine version too old: " + missing.requirement();
             }
-            case HOST_OPTIONS -> DeviceExplainer.unsupported(node);
+            case HOST_OPTIONS -> DeviceExplainer.unsupported();
             case DEVICE -> DeviceExplainer.missing(filters.requirement().hostOptions(), node);
             case HOST_PORT -> portConflicts(node, filters.hostPorts());
             case MAX_REPLICAS ->

@@ -27,7 +27,6 @@ import io.skep.control.service.scheduler.NodeFilter;
 import io.skep.control.service.scheduler.NodeFilters;
 import io.skep.control.service.scheduler.Scheduler;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
@@ -566,7 +565,7 @@ final class TaskExplainer {
 
     private boolean reportsOomKills(Task task) {
         Node node = state.nodes().get(task.getNodeId());
-        return node != null && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS;
+        return node != null && NodeCapabilities.isSkep(node);
     }
 
     private static boolean isForOtherPlatform(Task task) {

@@ -4,10 +4,8 @@ import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.common.label.StackLabels;
 import io.skep.control.access.login.DashboardSite;
 import io.skep.control.data.DataUsers;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Service;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -29,9 +27,7 @@ public final class DashboardLinks {
     public DashboardLinks(ClusterState state) {
         DashboardSite site = DashboardSite.of(state);
         this.state = state;
-        this.home = site != null && NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)
-                ? site.origin() + "/"
-                : "";
+        this.home = site != null ? site.origin() + "/" : "";
     }
 
     /** Returns the page of the subject's app or node, or else the first page. */

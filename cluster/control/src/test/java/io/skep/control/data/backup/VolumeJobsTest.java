@@ -25,7 +25,6 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupReview;
 import io.skep.wire.BackupSettings;
-import io.skep.wire.ClusterBackups;
 import io.skep.wire.Command;
 import io.skep.wire.Mount;
 import io.skep.wire.MoveVolume;
@@ -148,31 +147,6 @@ final class VolumeJobsTest {
         run(command(UpdateBackups.newBuilder().setBackUpVolume("pooled")));
 
         assertThat(operation("b").getJob().getDataGeneration()).isEqualTo(8);
-    }
-
-    @Test
-    void anOlderManagerGetsNoNewFields() {
-        Node.Builder older = Objects.requireNonNull(cluster.state().nodes().get("b")).toBuilder();
-        older.getDescriptionBuilder().setFeatureLevel(FeatureLevel.VOLUMES);
-        cluster.change(transaction -> transaction.put(Kind.NODE, older.build()));
-        UpdateBackups.Builder change = UpdateBackups.newBuilder();
-        change.getSettingsBuilder().getRepositoryBuilder().setKeyId("other");
-        run(command(change));
-        change.getStepResultBuilder().setStep("state");
-        run(command(change));
-        reportImageVolume();
-        VolumeRecord shared =
-                volume().toBuilder().setKind(VolumeRecord.Kind.SHARED).build();
-
-        ClusterBackups backups =
-                Objects.requireNonNull(cluster.state().cluster()).getBackups();
-        assertThat(backups.getCancellations()).isZero();
-        assertThat(backups.getStepsOrThrow("state").getSuccesses()).isZero();
-        assertThat(VolumeRecords.released(cluster.state(), shared, Instant.EPOCH)
-                        .getDataGeneration())
-                .isZero();
-        assertThat(cluster.running(DB).getFirst().getStatus().getContainer().getAnonymousVolumesList())
-                .isEmpty();
     }
 
     @Test

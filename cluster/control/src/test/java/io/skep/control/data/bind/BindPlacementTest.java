@@ -245,7 +245,7 @@ final class BindPlacementTest {
         assertThat(cluster.tasksOf(id))
                 .filteredOn(task -> task.getNodeId().equals("c"))
                 .singleElement()
-                .matches(task -> task.getStatus().getErr().contains("only nodes with the current Skep"));
+                .matches(task -> task.getStatus().getErr().contains("only Skep nodes create one"));
     }
 
     private String createWithoutTasks(String... constraints) {

@@ -6,7 +6,6 @@ import static io.skep.control.data.ledger.StackCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -18,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class ClaimedDataTest {
     private static final String DB = "shop_db";
 
-    private final StackCluster stack = new StackCluster(FeatureLevel.CURRENT);
+    private final StackCluster stack = new StackCluster();
 
     private List<String> claims(String nodeId) {
         return new ClaimedData(stack.cluster.state())

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.MountLabels;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -19,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks which changes of a stack leave the data on node b behind, and the commands that carry it over. */
 final class DataChangesTest {
-    private final StackCluster stack = new StackCluster(FeatureLevel.CURRENT);
+    private final StackCluster stack = new StackCluster();
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

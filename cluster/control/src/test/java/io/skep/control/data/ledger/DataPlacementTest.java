@@ -10,7 +10,6 @@ import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
@@ -32,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class DataPlacementTest {
     private static final String DB = "shop_db";
 
-    private final StackCluster stack = new StackCluster(FeatureLevel.CURRENT);
+    private final StackCluster stack = new StackCluster();
     private final TestCluster cluster = stack.cluster;
 
     /** Adds the labels of {@code skep stack deploy}. */

@@ -7,8 +7,10 @@ import static io.skep.control.data.ledger.StackCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.Hint;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.MountLabels;
+import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.status.explain.DataFindings;
 import io.skep.store.FeatureLevel;
@@ -21,6 +23,7 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateVolume;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +31,7 @@ import org.junit.jupiter.api.Test;
 final class DataRecorderTest {
     private static final String DB = "shop_db";
 
-    private final StackCluster stack = new StackCluster(FeatureLevel.CURRENT);
+    private final StackCluster stack = new StackCluster();
     private final TestCluster cluster = stack.cluster;
 
     @Test
@@ -153,22 +156,22 @@ final class DataRecorderTest {
     }
 
     @Test
-    void anUpgradeAloneRaisesNoLevelAndTheFirstRemovalRecordsAllServices() {
-        StackCluster old = new StackCluster(FeatureLevel.APPLICATIONS);
-        old.deployOnB(spec(DB, 1, VOLUME));
-        old.deployOnB(spec("wiki_web", 1, PATH));
-        assertThat(old.cluster.state().dataRecords().size()).isZero();
+    void theFirstLeaderRecordsTheDataOfAnEarlierFormatAndRaisesItsLevel() {
+        stack.deployOnB(spec(DB, 1, VOLUME));
+        stack.deployOnB(spec("wiki_web", 1, PATH));
+        cluster.world.change(transaction -> {
+            List.of(VOLUME, PATH).forEach(source -> transaction.remove(Kind.DATA, source));
+            transaction.put(
+                    Kind.CLUSTER, ControlFixtures.cluster().setFeatureLevel(5).build());
+        });
+        assertThat(stack.uses()).containsExactly("/srv/shop b CURRENT in use", "shop_data b CURRENT in use");
 
-        old.cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT));
-        old.cluster.changeLeader();
-        old.settle();
-        assertThat(FeatureLevel.inUse(old.cluster.state())).isLessThan(FeatureLevel.OBSERVED_APPS);
-        assertThat(old.cluster.state().dataRecords().size()).isZero();
-        assertThat(old.uses()).containsExactly("/srv/shop b CURRENT in use", "shop_data b CURRENT in use");
+        cluster.changeLeader();
+        assertThat(FeatureLevel.inUse(cluster.state())).isEqualTo(SupportedReleases.OLDEST_LEVEL);
+        assertThat(cluster.state().dataRecords().size()).isEqualTo(2);
 
-        old.remove(DB);
-        assertThat(FeatureLevel.inUse(old.cluster.state())).isEqualTo(FeatureLevel.OBSERVED_APPS);
-        assertThat(old.uses()).containsExactly("/srv/shop b CURRENT in use", "shop_data b CURRENT");
+        stack.remove(DB);
+        assertThat(stack.uses()).containsExactly("/srv/shop b CURRENT in use", "shop_data b CURRENT");
     }
 
     @Test

@@ -11,7 +11,6 @@ import io.skep.common.volume.MountLabels;
 import io.skep.control.TestCluster;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
@@ -34,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class HostPathPlacementTest {
     private static final String DB = "shop_db";
 
-    private final StackCluster stack = new StackCluster(FeatureLevel.CURRENT);
+    private final StackCluster stack = new StackCluster();
     private final TestCluster cluster = stack.cluster;
 
     @ParameterizedTest
@@ -93,7 +92,7 @@ final class HostPathPlacementTest {
 
     @Test
     void itWaitsForANodeThatWentDownBeforeItsUpgrade() {
-        cluster.node("b", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
+        cluster.node("b", node -> node.getDescriptionBuilder().setFeatureLevel(6));
         stack.deployOnB(spec(DB, 1, PATH));
         cluster.setAvailability("c", Availability.PAUSE);
 

@@ -5,16 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.data.mount.MountData;
+import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.data.volume.AnonymousVolumes;
 import io.skep.control.data.volume.KeptImageVolumes;
 import io.skep.control.data.volume.RecordedMounts;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.Config;
 import io.skep.wire.DataRecord;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +27,7 @@ final class KeptImageVolumesTest {
     private static final String DB = "shop_db";
     private static final String KEPT = "b shop_db.1.anonymous-data";
 
-    private final StackCluster shop = new StackCluster(FeatureLevel.CURRENT);
+    private final StackCluster shop = new StackCluster();
 
     @Test
     void theSameFileFromAnotherClientRestartsNothingAndANewImageGetsTheData() {
@@ -151,6 +153,15 @@ final class KeptImageVolumesTest {
                 .setPlain(true)
                 .addServices(spec);
         run(command);
+        // The node pulls the new image first.
+        for (VolumeOperation pull : VolumeOperations.ofNode(shop.cluster.state(), "b")) {
+            run(Command.newBuilder()
+                    .setReportVolume(VolumeReport.newBuilder()
+                            .setNodeId("b")
+                            .setStack(pull.getStack())
+                            .setOperationId(pull.getId())
+                            .setState(VolumeReport.State.SUCCEEDED)));
+        }
     }
 
     private void run(Command.Builder command) {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.data.bind.ProjectPlacement;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.Node;
@@ -24,7 +23,7 @@ final class ProjectPathsTest {
     private static final String DB = "shop_db";
     private static final String PATH = "/srv/shop/db";
 
-    private final StackCluster stack = new StackCluster(FeatureLevel.CURRENT);
+    private final StackCluster stack = new StackCluster();
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

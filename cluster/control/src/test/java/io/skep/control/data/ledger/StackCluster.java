@@ -8,7 +8,6 @@ import io.skep.control.data.DataRecords;
 import io.skep.control.data.volume.RecordedMounts;
 import io.skep.control.model.TaskStates;
 import io.skep.control.status.explain.DataFindings;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.Mount;
@@ -33,14 +32,18 @@ final class StackCluster {
 
     final TestCluster cluster;
 
-    StackCluster(int managerLevel) {
-        cluster = new TestCluster(1, node("a", managerLevel), node("b", FeatureLevel.CURRENT), node("c", 0));
+    StackCluster() {
+        cluster = new TestCluster(1, skep("a"), skep("b"), node("c").build());
     }
 
-    private static Node node(String id, int level) {
-        Node.Builder node = ControlFixtures.node(id).setRole(id.equals("a") ? NodeRole.MANAGER : NodeRole.WORKER);
-        node.getDescriptionBuilder().setHostname(id).setFeatureLevel(level);
-        return node.build();
+    private static Node.Builder node(String id) {
+        return ControlFixtures.node(id)
+                .setRole(id.equals("a") ? NodeRole.MANAGER : NodeRole.WORKER)
+                .setDescription(ControlFixtures.description(id));
+    }
+
+    private static Node skep(String id) {
+        return ControlFixtures.runningSkep(node(id)).build();
     }
 
     /** Returns a service of the stack that mounts each source, the first at /data. */

@@ -15,9 +15,7 @@ import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
-import io.skep.wire.Command;
 import io.skep.wire.Mount;
-import io.skep.wire.MoveVolume;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
@@ -41,18 +39,12 @@ final class BackupMountsTest {
 
     private final TestCluster cluster = new TestCluster(1, node("a"), node("b"));
 
-    BackupMountsTest() {
-        cluster.change(transaction -> transaction.put(
-                Kind.CLUSTER,
-                Objects.requireNonNull(transaction.state().cluster()).toBuilder()
-                        .setFeatureLevel(FeatureLevel.APPLICATIONS)
-                        .build()));
-    }
+    BackupMountsTest() {}
 
     private static Node node(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.APPLICATIONS)
+                .setFeatureLevel(FeatureLevel.CURRENT)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
@@ -97,11 +89,6 @@ final class BackupMountsTest {
         assertThat(task().getId()).isEqualTo(first.getId());
         assertThat(volume(BIND).getHostPath()).isEqualTo("/srv/app");
         assertThat(VolumeRecords.isCurrent(volume(BIND), task())).isTrue();
-        MoveVolume.Builder move = MoveVolume.newBuilder()
-                .setName(BIND)
-                .setTargetId(first.getNodeId().equals("a") ? "b" : "a");
-        assertThat(cluster.rejection(Command.newBuilder().setMoveVolume(move)))
-                .contains("cannot move host paths; upgrade it");
         cluster.setNodeState(first.getNodeId(), NodeStatus.State.DOWN);
         settle();
         assertThat(cluster.running(APP)).noneMatch(task -> !task.getNodeId().equals(first.getNodeId()));

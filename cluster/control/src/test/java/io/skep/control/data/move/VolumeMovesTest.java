@@ -264,11 +264,7 @@ final class VolumeMovesTest {
         assertThat(cluster.rejection(move("data", "b")))
                 .startsWith(
                         "cannot move volume data to node host-b: it runs Docker Engine, and a move needs Skep on both nodes");
-        cluster.node(
-                "b",
-                node -> node.setDescription(skep("b").getDescriptionBuilder().setFeatureLevel(3)));
-        assertThat(cluster.rejection(move("data", "b")))
-                .endsWith("runs a Skep version without volume moves; upgrade it");
+        cluster.node("b", node -> node.setDescription(skep("b").getDescription()));
         cluster.update(DB, spec -> spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.id!=c"));
         assertThat(cluster.rejection(move("data", "c")))
                 .contains("it cannot run task db.1 (scheduling constraints not satisfied");

@@ -237,10 +237,11 @@ final class VolumeRenamesTest {
     @Test
     void rejections() {
         assertThat(cluster.rejection(rename("old", "old"))).endsWith("the two names are the same");
-        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.APPLICATIONS));
+        cluster.node(
+                "a", node -> node.getDescriptionBuilder().clearFeatureLevel().clearEngine());
         assertThat(cluster.rejection(rename("old", "new")))
                 .endsWith(
-                        "cannot rename volume old: node host-a runs Docker Engine or an older Skep version; upgrade it");
+                        "cannot rename volume old: node host-a runs Docker Engine; copy the data to the new volume yourself");
         assertThat(cluster.state().volumes().get("new")).isNull();
     }
 

@@ -7,10 +7,8 @@ import io.skep.control.TestCluster;
 import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.model.CommandResults;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangePeriodicCopy;
 import io.skep.wire.Command;
 import io.skep.wire.PeriodicOrder;
@@ -36,8 +34,6 @@ public final class PeriodicCluster {
     public PeriodicCluster(ReplicatedCluster replicas) {
         this.replicas = replicas;
         this.cluster = replicas.cluster;
-        cluster.change(transaction -> assertThat(NodeCapabilities.useLevel(transaction, FeatureLevel.DATA_ACTIVITIES))
-                .isTrue());
     }
 
     public static PeriodicSettings.Builder manual() {

@@ -7,9 +7,7 @@ import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.status.explain.ReplicaFindings;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
-import io.skep.wire.Node;
 import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaRepair.Phase;
@@ -32,18 +30,8 @@ final class ReplicaCareTest {
     }
 
     @Test
-    void aVolumeIsSparseOnlyIfEveryNodeKnowsThat() {
+    void aNewVolumeIsSparse() {
         assertThat(pair().getSparse()).isTrue();
-        assertThat(FeatureLevel.inUse(nodes.cluster.state())).isEqualTo(FeatureLevel.DATA_ACTIVITIES);
-
-        Node.Builder older = ReplicatedCluster.worker("b");
-        older.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS);
-        nodes = new ReplicatedCluster(ReplicatedCluster.manager("a"), older);
-        deploy();
-        assertThat(nodes.roles("data")).isEqualTo("a IN_SYNC b");
-        assertThat(pair().getSparse()).isFalse();
-        assertThat(nodes.operation("data", Role.PRIMARY).getReplica().getUniform())
-                .isFalse();
     }
 
     @Test

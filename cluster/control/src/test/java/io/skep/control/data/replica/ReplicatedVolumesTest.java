@@ -21,7 +21,6 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.status.explain.Explainer;
 import io.skep.control.status.explain.ReplicaFindings;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.ActivityLease;
@@ -65,8 +64,6 @@ final class ReplicatedVolumesTest {
 
     @Test
     void theFirstTaskOfALabelledVolumeClaimsItsReplica() {
-        // A newer standby pulls images when it checks the tasks.
-        cluster().node("b", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
         nodes.deploy("db", "replicated", "data");
         Task first = running();
         assertThat(first.getVolumeClaims(0).getReplicaId())
@@ -76,10 +73,6 @@ final class ReplicatedVolumesTest {
         assertThat(nodes.roles("data")).isEqualTo("a IN_SYNC b");
         assertThat(running().getId()).isEqualTo(first.getId());
 
-        assertThat(VolumeOperations.ofNode(cluster().state(), "b"))
-                .filteredOn(VolumeOperation::hasPull)
-                .extracting(pull -> pull.getPull().getImages(0).getReference())
-                .containsExactly(first.getSpec().getContainer().getImage());
         assertThat(findings()).isEmpty();
     }
 
@@ -207,7 +200,7 @@ final class ReplicatedVolumesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"constraint", "scaled to 0", "platform", "memory", "release"})
+    @ValueSource(strings = {"constraint", "scaled to 0", "platform", "memory", "Docker Engine"})
     void theStandbyCanRunTheTasks(String difference) {
         nodes.deploy("db", "replicated", "data");
         nodes.update("db", spec -> {
@@ -224,7 +217,7 @@ final class ReplicatedVolumesTest {
                     node.getDescriptionBuilder().getPlatformBuilder().setArchitecture("aarch64");
                 case "memory" ->
                     node.getDescriptionBuilder().getResourcesBuilder().setMemoryBytes(1L << 30);
-                case "release" -> node.getDescriptionBuilder().setFeatureLevel(5);
+                case "Docker Engine" -> node.getDescriptionBuilder().clearEngine();
                 default -> node.getSpecBuilder().getAnnotationsBuilder().putLabels("disk", "sd");
             }
         });

@@ -8,7 +8,6 @@ import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.node.VolumeOperations;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule.Role;
@@ -38,11 +37,6 @@ final class HostPathMovesTest {
 
     private final TestCluster cluster = new TestCluster(
             1, node("a").build(), node("b").setRole(NodeRole.MANAGER).build());
-
-    HostPathMovesTest() {
-        cluster.change(transaction -> assertThat(NodeCapabilities.useLevel(transaction, FeatureLevel.DATA_ACTIVITIES))
-                .isTrue());
-    }
 
     private static Node.Builder node(String id) {
         Node.Builder node = ControlFixtures.node(id);

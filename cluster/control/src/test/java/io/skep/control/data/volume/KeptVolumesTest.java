@@ -17,7 +17,6 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,17 +27,14 @@ final class KeptVolumesTest {
 
     private final TestCluster cluster = new TestCluster(1, node("a"), node("b"), node("c"));
 
-    KeptVolumesTest() {
-        cluster.change(transaction -> transaction.put(
-                Kind.CLUSTER,
-                Objects.requireNonNull(transaction.state().cluster()).toBuilder()
-                        .setFeatureLevel(FeatureLevel.APPLICATIONS)
-                        .build()));
-    }
+    KeptVolumesTest() {}
 
     private static Node node(String id) {
         Node.Builder node = ControlFixtures.node(id);
-        node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.APPLICATIONS);
+        node.getDescriptionBuilder()
+                .setFeatureLevel(FeatureLevel.CURRENT)
+                .getEngineBuilder()
+                .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
     }
 
@@ -123,7 +119,7 @@ final class KeptVolumesTest {
         deploy("app", 1, "");
         cluster.node(
                 cluster.running(APP).getFirst().getNodeId(),
-                node -> node.getDescriptionBuilder().clearFeatureLevel());
+                node -> node.getDescriptionBuilder().clearEngine());
 
         keep(APP, "");
         assertThat(VolumeWarnings.of(cluster.state(), cluster.service(APP)))

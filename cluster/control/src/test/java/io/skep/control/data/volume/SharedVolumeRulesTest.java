@@ -7,8 +7,6 @@ import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.TaskStates;
-import io.skep.store.FeatureLevel;
-import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.Mount;
@@ -22,7 +20,6 @@ import io.skep.wire.UpdateConfig.UpdateOrder;
 import io.skep.wire.UpdateVolume;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Checks where the leader runs the tasks of shared volumes, and which of them gets the lease. */
@@ -37,11 +34,6 @@ final class SharedVolumeRulesTest {
             ControlFixtures.node("c").build());
 
     SharedVolumeRulesTest() {
-        cluster.change(transaction -> transaction.put(
-                Kind.CLUSTER,
-                Objects.requireNonNull(transaction.state().cluster()).toBuilder()
-                        .setFeatureLevel(FeatureLevel.VOLUMES)
-                        .build()));
         cluster.invariant = state -> assertThat(state.tasksOfVolume("data").stream()
                         .filter(task -> SharedVolumeRules.mayWrite(state, task.getNodeId(), task.getId())))
                 .hasSizeLessThan(2);

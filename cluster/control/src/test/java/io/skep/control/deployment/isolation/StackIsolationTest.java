@@ -7,16 +7,13 @@ import static io.skep.control.NetworkModeCluster.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
-import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.service.scheduler.Scheduler;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Network;
-import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
@@ -40,8 +37,9 @@ final class StackIsolationTest {
     void startUpdate() {
         change(transaction -> {
             transaction.put(Kind.NODE, ControlFixtures.node("docker").build());
-            transaction.put(Kind.NODE, skep("old", FeatureLevel.VOLUMES));
-            transaction.put(Kind.NODE, skep("skep", FeatureLevel.CURRENT));
+            transaction.put(
+                    Kind.NODE,
+                    ControlFixtures.runningSkep(ControlFixtures.node("skep")).build());
             transaction.put(Kind.NETWORK, ControlFixtures.network("host").build());
             transaction.put(Kind.STACK_UPDATE, update.build());
         });
@@ -76,7 +74,7 @@ final class StackIsolationTest {
     void tasksGoOnlyToNodesThatIsolateThem() {
         List<String> free = List.of("a", "b", "c");
         free.forEach(name -> put(pending(spec("shop", name))));
-        put(pending(on("old", spec("shop", "constrained"))));
+        put(pending(on("docker", spec("shop", "constrained"))));
         put(pending(spec("shop", "global")).setNodeId("docker"));
         change(transaction -> new Scheduler(state, START).act(transaction, START));
 
@@ -90,7 +88,7 @@ final class StackIsolationTest {
     @Test
     void namesWhatCannotBeIsolated() {
         assertThat(obstacles(spec("shop", "web"))).isEmpty();
-        assertThat(obstacles(on("old", spec("shop", "web")))).contains("cannot isolate tasks");
+        assertThat(obstacles(on("docker", spec("shop", "web")))).contains("cannot isolate tasks");
         ServiceSpec.Builder global = spec("shop", "web");
         var _ = global.getGlobalBuilder();
         assertThat(obstacles(global)).contains("cannot isolate tasks");
@@ -118,12 +116,6 @@ final class StackIsolationTest {
 
     private static ServiceSpec.Builder spec(String stack, String name) {
         return labelled(ControlFixtures.spec(name, 1), "com.docker.stack.namespace", stack);
-    }
-
-    private static Node skep(String id, int level) {
-        Node.Builder node = ControlFixtures.node(id);
-        node.getDescriptionBuilder().setFeatureLevel(level).getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
-        return node.build();
     }
 
     /** Stores a service, and returns a task that has its name as the ID. */

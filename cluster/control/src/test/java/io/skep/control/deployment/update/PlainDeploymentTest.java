@@ -80,7 +80,6 @@ final class PlainDeploymentTest {
         assertThat(update().getPreviousList())
                 .map(previous -> previous.getSpec().getTask().getContainer().getImage())
                 .containsExactly("app:1", "app:1");
-        assertThat(FeatureLevel.inUse(cluster.state())).isEqualTo(FeatureLevel.OBSERVED_APPS);
     }
 
     @Test

@@ -258,7 +258,8 @@ final class StackHealthTest {
         assertGood(5, 7, spec("web", "app:1"));
 
         nodeReports = false;
-        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.APPLICATIONS));
+        cluster.node(
+                "a", node -> node.getDescriptionBuilder().clearFeatureLevel().clearEngine());
         assertGood(5, 7, spec("web", "app:2"));
     }
 

@@ -9,7 +9,6 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.common.NodeCondition;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
-import io.skep.common.volume.SpaceShortage;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.node.VolumeOperations;
@@ -75,7 +74,6 @@ final class StackHistoryTest {
         int rows = 86;
         long percent = 1;
         boolean blocksRestores;
-        boolean reportsMissingBytes;
 
         Disk(String node) {
             this.node = node;
@@ -89,10 +87,8 @@ final class StackHistoryTest {
                 long free = 100 - percent * (1 + checkpoints.size() + setAside.size());
                 if (percent > free - 5) {
                     report.setState(VolumeReport.State.FAILED)
-                            .setError(SpaceShortage.message(percent * MIB, 5 * MIB, free * MIB));
-                    if (reportsMissingBytes) {
-                        report.setError("any wording").setMissingBytes((percent + 5 - free) * MIB);
-                    }
+                            .setError("not enough free space")
+                            .setMissingBytes((percent + 5 - free) * MIB);
                 } else if (wanted.getLast()) {
                     checkpoints.put(wanted.getId(), rows);
                 } else {
@@ -161,11 +157,8 @@ final class StackHistoryTest {
         assertThat(a.setAside).as("acknowledged writes").hasSize(2);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {FeatureLevel.APPLICATIONS, FeatureLevel.CURRENT})
-    void theOldestCopyGivesWayAndTheDeploymentSaysSo(int level) {
-        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(level));
-        a.reportsMissingBytes = level == FeatureLevel.CURRENT;
+    @Test
+    void theOldestCopyGivesWayAndTheDeploymentSaysSo() {
         a.percent = 30;
         for (int version = 2; version <= 3; version++) {
             finish(safe(db("a", "app:" + version)), Phase.SUCCEEDED);
@@ -248,20 +241,6 @@ final class StackHistoryTest {
         assertThat(images()).containsExactly("app:2", "app:1");
         finish(rollBack(1, false), Phase.SUCCEEDED);
         assertThat(images()).containsExactly("app:1", "app:1");
-    }
-
-    @Test
-    void anOlderNodeKeepsItsFailedDataUntilItIsUpgraded() {
-        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.APPLICATIONS));
-        for (int i = 0; i < 3; i++) {
-            finish(safe(db("a", BROKEN)), Phase.ROLLED_BACK);
-        }
-        assertThat(a.setAside).hasSize(3);
-        assertThat(b.setAside).hasSize(2);
-
-        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT));
-        finish(plain(db("a", "app:2")), Phase.SUCCEEDED);
-        assertThat(a.setAside).hasSize(2);
     }
 
     @Test
@@ -402,13 +381,6 @@ final class StackHistoryTest {
         pass(10);
         finish(plain(db("a", REJECTED)), Phase.ROLLED_BACK);
         assertThat(images()).startsWith("app:3");
-    }
-
-    @Test
-    void directChangesAreNotRecordedBesideAManagerOf04() {
-        cluster.node("b", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
-        edit(db("a", "app:2"));
-        assertThat(numbers()).containsExactly(1L);
     }
 
     @Test

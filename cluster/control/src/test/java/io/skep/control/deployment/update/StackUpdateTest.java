@@ -360,10 +360,11 @@ final class StackUpdateTest {
     }
 
     @Test
-    void aVolumeOnAnOlderNodeIsRefused() {
-        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.VOLUMES));
+    void aVolumeOnADockerEngineIsRefused() {
+        cluster.node(
+                "a", node -> node.getDescriptionBuilder().clearFeatureLevel().clearEngine());
         assertThat(cluster.rejection(start(web("app:2"))))
-                .contains("volume shop_data is on node host-a, which runs Docker Engine or an older Skep");
+                .contains("volume shop_data is on node host-a, which runs Docker Engine ");
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.skep.control.network.exposure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.command.LabelSpelling;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Command;
 import io.skep.wire.ServiceSpec;
@@ -61,7 +60,6 @@ final class ExposureDiffTest {
         assertThat(stack.deploy("app:1", "access=lan options=pass-identity").getWideningsList())
                 .containsExactly(
                         "https://a.org lets anyone on the LAN set the header Remote-User, because of the option pass-identity");
-        assertThat(FeatureLevel.inUse(stack.state())).isEqualTo(FeatureLevel.SAFEGUARDS);
         assertThat(stack.deploy("app:2", "access=lan options=pass-identity,hsts")
                         .getWideningsList())
                 .isEmpty();

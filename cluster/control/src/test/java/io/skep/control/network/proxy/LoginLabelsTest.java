@@ -8,7 +8,6 @@ import io.skep.control.TestLeader;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.login.Person;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
 import io.skep.wire.ApiCaller;
@@ -49,7 +48,6 @@ final class LoginLabelsTest {
                 .map(route -> String.join("+", route.getOptions().getLogin().getUsersList()))
                 .containsExactly("anna+ben", "anna+ben", "");
         assertThat(routes.getLast().hasOptions()).isFalse();
-        assertThat(RouteFeatures.forOlderNodes(routes)).isEmpty();
         assertThat(LoginLabels.warnings(leader.state(), leader.state(), spec))
                 .singleElement()
                 .asString()
@@ -97,17 +95,6 @@ final class LoginLabelsTest {
                 .containsExactly("b.home", "other.home");
         assertThatThrownBy(() -> addDevice("open.home", "http://nas.lan:80", "options", "pass-identity"))
                 .hasMessageContaining("the option pass-identity of open.home and the login of nas.home");
-    }
-
-    @Test
-    void aPassedIdentityNeedsLevelEight() {
-        create(spec("options=hsts"));
-        assertThat(FeatureLevel.inUse(leader.state())).isLessThan(FeatureLevel.SAFEGUARDS);
-        Command.Builder create = Command.newBuilder();
-        create.getCreateServiceBuilder().setSpec(spec("b.host=b.home", "b.options=pass-identity"));
-        assertThat(RouteFeatures.passesIdentity(leader.state(), create.build())).isTrue();
-        addDevice("nas.home", "http://nas.lan", "options", "hsts, PASS-IDENTITY");
-        assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(FeatureLevel.SAFEGUARDS);
     }
 
     private void addDevice(String name, String url, String setting, String value) {

@@ -12,7 +12,6 @@ import io.skep.control.TestLeader;
 import io.skep.control.model.Lookups;
 import io.skep.control.service.orchestrator.TaskFreshness;
 import io.skep.control.status.explain.ProxyStatus;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
@@ -93,10 +92,6 @@ final class ProxyRoutesTest {
                         "shop.org shop_web lan");
         assertThat(service("shop_web").getSpec().getTask().getProxyExtraPortsList())
                 .containsExactly(3012);
-        assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(FeatureLevel.OBSERVED_APPS);
-        assertThat(RouteFeatures.forOlderNodes(RouteTable.of(leader.state()).routes()))
-                .extracting(ProxyRoute::getHost)
-                .containsExactly("old.org");
         assertThatThrownBy(() -> deploy(spec("shop_web", "shop.org", "ws.port=3012")))
                 .hasMessageContaining("two routes for shop.org");
         assertThatThrownBy(() -> deploy(spec("shop_api", "api.org", "x.host=old.org")))

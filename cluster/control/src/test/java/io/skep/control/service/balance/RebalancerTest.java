@@ -18,7 +18,6 @@ import io.skep.wire.GlobalService;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodePolicy;
-import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
@@ -58,7 +57,7 @@ final class RebalancerTest {
     private void deployOnA(Service.Builder... services) {
         cluster.change(transaction -> transaction.put(
                 Kind.CLUSTER,
-                ControlFixtures.cluster().setFeatureLevel(FeatureLevel.VOLUMES).build()));
+                ControlFixtures.cluster().setFeatureLevel(FeatureLevel.CURRENT).build()));
         Stream.of("b", "c").forEach(id -> cluster.setAvailability(id, NodeSpec.Availability.PAUSE));
         Stream.of(services).forEach(cluster::create);
         cluster.advance(Duration.ofSeconds(10));
@@ -268,22 +267,6 @@ final class RebalancerTest {
         cluster.advance(Duration.ofMinutes(2));
         assertThat(nodes(WEB)).isEqualTo("abc");
         assertThat(status().getAutomatic()).isTrue();
-    }
-
-    @Test
-    void needsTheFeatureLevelOnAllManagers() {
-        cluster.node(
-                "b",
-                node -> node.setDescription(ControlFixtures.description("old"))
-                        .getSpecBuilder()
-                        .setDesiredRole(NodeRole.MANAGER));
-        assertThat(cluster.rejection(Command.newBuilder()
-                        .setUpdateBalance(UpdateBalance.newBuilder().setStart(true))))
-                .startsWith("rebalancing needs feature level 4");
-        assertThat(cluster.rejection(Command.newBuilder()
-                        .setUpdateBalance(UpdateBalance.newBuilder()
-                                .setPolicy(NodePolicy.newBuilder().setAutoRebalance(true)))))
-                .startsWith("a node policy needs feature level 4");
     }
 
     @Test

@@ -2,12 +2,14 @@ package io.skep.control.service.orchestrator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.TaskErrors;
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.control.service.dependency.Dependency.Condition;
 import io.skep.control.service.dependency.DependencyCheck;
 import io.skep.control.status.explain.ServiceHealth;
@@ -22,6 +24,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -192,7 +195,9 @@ final class ComposeBehaviourTest {
 
         edit(
                 cluster.tasksOf(SETUP).getFirst(),
-                task -> task.getStatusBuilder().setErr(TaskErrors.NOT_HEALTHY_YET + ", for at most 10 minutes"));
+                task -> task.setStatus(TaskWaits.with(
+                                task.build(), new TaskWait(WaitingReason.HEALTH_CHECK, "any wording"), Instant.EPOCH)
+                        .getStatus()));
 
         assertThat(isUp(Condition.SERVICE_STARTED)).isTrue();
         assertThat(isUp(Condition.SERVICE_HEALTHY)).isFalse();
@@ -203,8 +208,14 @@ final class ComposeBehaviourTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 5, 0, 600", "true, 5, 30, 600", "true, 5, 1800, 1800", "true, 6, 30, 30", "'', 5, 30, 30"})
-    void onlyANodeThatIgnoresTheLabelGetsALongerStartPeriod(String label, int level, long given, long sent) {
+    @CsvSource({
+        "true, false, 0, 600",
+        "true, false, 30, 600",
+        "true, false, 1800, 1800",
+        "true, true, 30, 30",
+        "'', false, 30, 30"
+    })
+    void onlyANodeThatIgnoresTheLabelGetsALongerStartPeriod(String label, boolean skep, long given, long sent) {
         Service.Builder service = setup(label);
         service.getSpecBuilder()
                 .getTaskBuilder()
@@ -215,10 +226,10 @@ final class ComposeBehaviourTest {
                 .getStartPeriodBuilder()
                 .setSeconds(given);
         Node.Builder node = ControlFixtures.node("b");
-        node.getDescriptionBuilder().setFeatureLevel(level);
 
         Task task = ComposeBehaviour.forNode(
-                ControlFixtures.task("t", service.build(), 1).build(), node.build());
+                ControlFixtures.task("t", service.build(), 1).build(),
+                (skep ? ControlFixtures.runningSkep(node) : node).build());
 
         assertThat(task.getSpec()
                         .getContainer()

@@ -8,7 +8,6 @@ import io.skep.control.TestCluster;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.status.explain.Explainer;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
@@ -168,7 +167,6 @@ class ScheduleSupervisorTest {
         assertThat(minutes()).containsExactly(1L, 2L);
         assertThat(runs()).extracting(JobRun::getState).containsOnly(State.SUCCEEDED);
         assertThat(tasks()).hasSize(2);
-        assertThat(FeatureLevel.inUse(cluster.state())).isEqualTo(FeatureLevel.VOLUMES);
     }
 
     @Test

@@ -9,7 +9,6 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.status.explain.Explainer;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
-import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
@@ -139,14 +138,6 @@ final class StartFirstDrainerTest {
         cluster.invariant = _ -> {};
         cluster.setNodeState("a", NodeStatus.State.DOWN);
         assertThat(desired()).extracting(Task::getNodeId).containsExactly("b");
-    }
-
-    @Test
-    void stopsFirstWhileAManagerIsOlder() {
-        cluster.node("c", node -> node.setRole(NodeRole.MANAGER));
-        cluster.invariant = _ -> {};
-        drain("a");
-        assertThat(cluster.task(old).getDesiredState()).isEqualTo(TaskState.SHUTDOWN);
     }
 
     @ParameterizedTest

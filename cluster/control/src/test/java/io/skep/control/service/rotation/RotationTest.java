@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
@@ -23,7 +22,6 @@ import io.skep.wire.Driver;
 import io.skep.wire.FileTarget;
 import io.skep.wire.JobStatus;
 import io.skep.wire.Mount;
-import io.skep.wire.NodeRole;
 import io.skep.wire.RemoveSecretRequest;
 import io.skep.wire.ReplicatedJob;
 import io.skep.wire.RotateData;
@@ -169,7 +167,6 @@ final class RotationTest {
         assertThat(served(API)).containsExactly("two");
         assertThat(reference(cluster.service(WEB).getSpec().getTask()))
                 .isEqualTo(before.toBuilder().setSecretId(current().id()).build());
-        assertThat(FeatureLevel.inUse(cluster.state())).isEqualTo(FeatureLevel.VOLUMES);
     }
 
     @Test
@@ -322,13 +319,6 @@ final class RotationTest {
         run(dryRun);
         run(rotation("one"));
         assertThat(cluster.state().version()).isEqualTo(version);
-    }
-
-    @Test
-    void needsTheFeatureLevelOnAllManagers() {
-        cluster.node("b", node -> node.getSpecBuilder().setDesiredRole(NodeRole.MANAGER));
-        assertThat(cluster.rejection(rotation("two"))).startsWith("rotating secrets and configs needs feature level 4");
-        run(rotation("one"));
     }
 
     @ParameterizedTest

@@ -21,7 +21,6 @@ import io.skep.control.service.balance.DrainPreviewer;
 import io.skep.control.service.balance.RebalancePlan;
 import io.skep.control.service.balance.RebalancePlanner;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.GlobalService;
 import io.skep.wire.Mount;
@@ -179,9 +178,10 @@ final class NetworkGroupsTest {
     }
 
     @Test
-    void providerAvoidsANodeThatIsTooOldForItsCompanion() {
+    void providerAvoidsADockerEngineThatCannotRunItsCompanion() {
         for (String id : List.of("a", "b")) {
-            cluster.node(id, node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.VOLUMES));
+            cluster.node(
+                    id, node -> node.getDescriptionBuilder().clearFeatureLevel().clearEngine());
         }
         services.create(companion("app", "vpn"), withVolume(spec("vpn")));
 

@@ -282,6 +282,12 @@ class ExplainerTest {
     private List<String> hintsAfter(int exitCode, String error) {
         Task.Builder task = cluster.tasks(_ -> true).getFirst().toBuilder();
         task.getStatusBuilder().setErr(error).getContainerBuilder().setExitCode(exitCode);
+        if (error.equals(TaskErrors.OUT_OF_MEMORY)) {
+            task.getStatusBuilder()
+                    .getReasonCodeBuilder()
+                    .setReason("out_of_memory")
+                    .setErrHash(error.hashCode());
+        }
         cluster.change(transaction -> transaction.put(Kind.TASK, task.build()));
         return why().findings().getFirst().hints().stream().map(Hint::text).toList();
     }

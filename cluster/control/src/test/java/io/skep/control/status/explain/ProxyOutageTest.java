@@ -475,7 +475,7 @@ class ProxyOutageTest {
         assertThat(sampleGossip(nextLeader, 3, false)).isOne();
         assertThat(findings()).isEmpty();
 
-        cluster.node("oak", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
+        cluster.node("oak", node -> ControlFixtures.runningSkep(node));
         assertThat(sampleGossip(nextLeader, 20, true)).isZero();
     }
 

@@ -2,9 +2,9 @@ package io.skep.apitypes;
 
 import org.jspecify.annotations.Nullable;
 
-/** Recognizes the errors of Docker Engine and of Skep before 0.5, which have no code, by their text. */
-public final class OlderPeerErrors {
-    private OlderPeerErrors() {}
+/** Recognizes the errors of Docker Engine, which have no code, by their text. */
+public final class DockerErrors {
+    private DockerErrors() {}
 
     /** Returns the specific code of a message, or null if it has none. */
     public static @Nullable ErrorCode codeOf(String message) {

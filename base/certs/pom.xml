@@ -23,6 +23,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>linux</artifactId>
     </dependency>
     <dependency>

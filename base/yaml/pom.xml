@@ -15,10 +15,6 @@
   <dependencies>
     <dependency>
       <groupId>io.skep</groupId>
-      <artifactId>certs</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.skep</groupId>
       <artifactId>common</artifactId>
     </dependency>
     <dependency>

@@ -1,10 +1,10 @@
 package io.skep.yaml;
 
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.InvalidTextException;
+import io.skep.common.text.TextDecoder;
 import io.skep.yaml.YamlValue.Member;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -91,12 +91,9 @@ public final class YamlReader {
         }
         String text;
         try {
-            text = TextDecoder.decode(content).replace("\r\n", "\n");
-        } catch (CharacterCodingException e) {
-            throw start.error("the file is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8");
-        }
-        if (text.indexOf('\0') >= 0) {
-            throw start.error("the file is binary, or UTF-16 without a byte order mark; save it as UTF-8");
+            text = TextDecoder.decode("the file", content).replace("\r\n", "\n");
+        } catch (InvalidTextException e) {
+            throw start.error(String.valueOf(e.getMessage()));
         }
         try {
             return new YamlReader(file, text, tags).documents(several);

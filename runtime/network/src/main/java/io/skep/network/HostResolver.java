@@ -1,9 +1,9 @@
 package io.skep.network;
 
+import io.skep.common.text.TextDecoder;
 import io.skep.network.NetworkFiles.ResolvConf;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -79,9 +79,8 @@ record HostResolver(Path file, Path systemdFile) {
     private static ResolvConf read(Path file) throws IOException {
         try {
             // Comments may be in any encoding.
-            return ResolvConf.parse(new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
-                    .lines()
-                    .toList());
+            return ResolvConf.parse(
+                    TextDecoder.searchable(Files.readAllBytes(file)).lines().toList());
         } catch (NoSuchFileException e) {
             return ResolvConf.parse(List.of());
         }

@@ -3,6 +3,7 @@ package io.skep.network;
 import io.skep.common.container.OciMount;
 import io.skep.common.network.NetworkSettings;
 import io.skep.common.network.Subnet;
+import io.skep.common.text.TextDecoder;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
@@ -253,7 +254,9 @@ public final class NetworkFiles {
         HostConfig host = container.getHostConfig();
         StringBuilder text = new StringBuilder();
         if (host.getNetworkMode().equals("host")) {
-            text.append(Files.exists(Path.of("/etc/hosts")) ? Files.readString(Path.of("/etc/hosts")) : LOCAL);
+            Path own = Path.of("/etc/hosts");
+            // Comments may be in any encoding.
+            text.append(Files.exists(own) ? TextDecoder.searchable(Files.readAllBytes(own)) : LOCAL);
             if (!text.isEmpty() && text.charAt(text.length() - 1) != '\n') {
                 text.append('\n');
             }

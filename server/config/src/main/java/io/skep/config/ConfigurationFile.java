@@ -1,12 +1,12 @@
 package io.skep.config;
 
-import io.skep.certs.TextDecoder;
 import io.skep.common.text.ByteSizes;
 import io.skep.common.text.EditDistance;
+import io.skep.common.text.InvalidTextException;
+import io.skep.common.text.TextDecoder;
 import io.skep.config.ConfigJson.Position;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -78,13 +78,13 @@ final class ConfigurationFile {
         ConfigurationFile file = new ConfigurationFile(path);
         ConfigJson document;
         try {
-            String text = TextDecoder.decode(bytes);
+            String text = TextDecoder.decode("the file", bytes);
             if (text.isBlank()) {
                 return file;
             }
             document = ConfigJsonParser.parse(text);
-        } catch (CharacterCodingException e) {
-            throw file.error(new Position(1, 1), "the file is not UTF-8 text");
+        } catch (InvalidTextException e) {
+            throw file.error(new Position(1, 1), String.valueOf(e.getMessage()));
         } catch (ConfigJsonParser.SyntaxException e) {
             throw file.error(e.position(), String.valueOf(e.getMessage()));
         }

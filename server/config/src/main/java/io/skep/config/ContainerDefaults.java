@@ -2,12 +2,12 @@ package io.skep.config;
 
 import io.skep.common.EngineException;
 import io.skep.common.text.ByteSizes;
+import io.skep.common.text.TextDecoder;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;
 import io.skep.engine.record.Ulimit;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -113,11 +113,10 @@ final class ContainerDefaults {
                 throw new IllegalArgumentException(
                         "too large for a seccomp profile (limit: " + PROFILE_BYTES_MAX + " bytes)");
             }
-            return Files.readString(file);
+            return TextDecoder.decode("it", Files.readAllBytes(file));
         } catch (NoSuchFileException e) {
             throw new IllegalArgumentException("file not found; expected a profile file, builtin or unconfined", e);
-        } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("the profile is not UTF-8 text", e);
+
         } catch (AccessDeniedException e) {
             throw new IllegalArgumentException("failed to read the profile: permission denied", e);
         } catch (IOException e) {

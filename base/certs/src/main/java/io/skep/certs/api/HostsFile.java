@@ -1,10 +1,10 @@
 package io.skep.certs.api;
 
 import io.skep.certs.CredentialException;
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.InvalidTextException;
+import io.skep.common.text.TextDecoder;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -77,12 +77,12 @@ public final class HostsFile {
             if (Files.size(file) > MAXIMUM_SIZE) {
                 throw new CredentialException(file + " is too large for a host list");
             }
-            return parse(TextDecoder.decode(Files.readAllBytes(file)), file.toString());
+            return parse(TextDecoder.read(file), file.toString());
         } catch (NoSuchFileException e) {
             throw new CredentialException(
                     file + " does not exist; create it with one line per host:" + " NAME ADDRESS…", e);
-        } catch (CharacterCodingException e) {
-            throw new CredentialException(file + " is not UTF-8 text", e);
+        } catch (InvalidTextException e) {
+            throw new CredentialException(String.valueOf(e.getMessage()), e);
         } catch (IOException e) {
             throw new CredentialException("failed to read " + file + ": " + e.getMessage(), e);
         }

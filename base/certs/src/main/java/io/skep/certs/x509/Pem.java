@@ -2,21 +2,28 @@ package io.skep.certs.x509;
 
 import com.google.protobuf.ByteString;
 import io.skep.certs.CredentialException;
-import io.skep.certs.TextDecoder;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import io.skep.common.text.InvalidTextException;
+import io.skep.common.text.TextDecoder;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.bouncycastle.util.io.pem.PemHeader;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemReader;
+import org.bouncycastle.util.io.pem.PemWriter;
 
 /**
  * A PEM block (RFC 7468, with RFC 1421 headers): its type, headers and binary content.
  *
- * <p>Text between blocks is ignored, because openssl writes some. Blocks are parsed strictly: invalid base64 and a
- * missing or mismatched END line are errors.
+ * <p>Text between blocks is ignored, because openssl writes some. Invalid base64 and a missing END line are errors.
  */
 public record Pem(String type, Map<String, String> headers, ByteString content) {
     static final String CERTIFICATE = "CERTIFICATE";
@@ -27,14 +34,7 @@ public record Pem(String type, Map<String, String> headers, ByteString content) 
     /** The input limit of {@link #parse} in bytes, enough for hundreds of certificates. */
     static final int MAXIMUM_SIZE = 1 << 20;
 
-    private static final String BEGIN = "-----BEGIN ";
-    private static final String END = "-----END ";
-    private static final String DASHES = "-----";
-    /** A byte order mark, decoded or as raw UTF-8 bytes. Concatenated files can have one before each block. */
-    private static final Pattern MARK = Pattern.compile("^(\uFEFF|\u00ef\u00bb\u00bf)");
-
     private static final Pattern HEADER_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9-]*");
-    private static final Base64.Encoder LINES = Base64.getMimeEncoder(64, new byte[] {'\n'});
 
     public Pem {
         headers = Map.copyOf(headers);
@@ -42,7 +42,7 @@ public record Pem(String type, Map<String, String> headers, ByteString content) 
             if (!HEADER_NAME.matcher(header.getKey()).matches()
                     || header.getValue().chars().anyMatch(c -> c < ' ' || c > '~')
                     || !header.getValue().equals(header.getValue().strip())) {
-                throw new IllegalArgumentException("invalid PEM header: " + header.getKey());
+                throw new IllegalArgumentException("a block has an invalid header");
             }
         }
     }
@@ -63,29 +63,14 @@ public record Pem(String type, Map<String, String> headers, ByteString content) 
                     source + " is too large for a PEM file: the limit is " + MAXIMUM_SIZE + " bytes");
         }
         List<Pem> blocks = new ArrayList<>();
-        Block open = null;
-        int number = 0;
-        for (String raw : characters(text, source).split("\r?\n|\r", -1)) {
-            number++;
-            String line = MARK.matcher(raw).replaceFirst("").strip();
-            if (open == null) {
-                if (line.startsWith(BEGIN) && line.endsWith(DASHES) && line.length() > BEGIN.length() + 5) {
-                    open = new Block(line.substring(BEGIN.length(), line.length() - DASHES.length()), number);
-                }
-            } else if (line.startsWith(END)) {
-                if (!line.equals(END + open.type + DASHES)) {
-                    throw new CredentialException(source + ", line " + number + ": END line does not match block \""
-                            + open.type + "\" at line " + open.line);
-                }
-                blocks.add(open.close(source));
-                open = null;
-            } else {
-                open.add(line, source, number);
+        try (PemReader reader = new PemReader(new StringReader(unindented(text)))) {
+            for (PemObject block; (block = reader.readPemObject()) != null; ) {
+                blocks.add(of(block));
             }
-        }
-        if (open != null) {
-            throw new CredentialException(source + ": block \"" + open.type + "\" at line " + open.line
-                    + " has no END line; the file is truncated");
+        } catch (InvalidTextException e) {
+            throw new CredentialException(source + " is not a PEM file: " + e.getMessage(), e);
+        } catch (IOException | IllegalArgumentException e) {
+            throw new CredentialException(source + ": " + e.getMessage() + "; the file is truncated or corrupt", e);
         }
         if (blocks.isEmpty()) {
             throw new CredentialException(source + " contains no PEM block (-----BEGIN …-----)");
@@ -93,30 +78,36 @@ public record Pem(String type, Map<String, String> headers, ByteString content) 
         return blocks;
     }
 
-    /** Decodes UTF-16, or else one character per byte, because the text between blocks may be in any encoding. */
-    private static String characters(ByteString text, String source) throws CredentialException {
-        byte[] bytes = text.toByteArray();
-        try {
-            return TextDecoder.isUtf16(bytes)
-                    ? TextDecoder.decode(bytes)
-                    : new String(bytes, StandardCharsets.ISO_8859_1);
-        } catch (CharacterCodingException e) {
-            throw new CredentialException(
-                    source + " has a UTF-16 byte order mark but is not valid UTF-16; the file is corrupt", e);
+    /** Pasted blocks are often indented, and concatenated files can have a byte order mark before each block. */
+    private static String unindented(ByteString text) throws InvalidTextException {
+        StringJoiner lines = new StringJoiner("\n");
+        for (String line : TextDecoder.decode("it", text.toByteArray()).lines().toList()) {
+            lines.add(line.replace("\uFEFF", "").strip());
         }
+        return lines.toString();
+    }
+
+    private static Pem of(PemObject block) {
+        Map<String, String> headers = new HashMap<>();
+        for (Object each : block.getHeaders()) {
+            if (each instanceof PemHeader header && headers.put(header.getName(), header.getValue()) != null) {
+                throw new IllegalArgumentException("a block has a duplicate header");
+            }
+        }
+        return new Pem(block.getType(), headers, ByteString.copyFrom(block.getContent()));
     }
 
     /** The text of this block, ending in a newline. Headers are sorted by name. */
     public String encode() {
-        StringBuilder text = new StringBuilder();
-        text.append(BEGIN).append(type).append(DASHES).append('\n');
-        if (!headers.isEmpty()) {
-            text.append(encodeHeaders()).append('\n');
+        List<PemHeader> sorted = new ArrayList<>();
+        new TreeMap<>(headers).forEach((name, value) -> sorted.add(new PemHeader(name, value)));
+        StringWriter text = new StringWriter();
+        try (PemWriter writer = new PemWriter(text)) {
+            writer.writeObject(new PemObject(type, sorted, content.toByteArray()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        if (!content.isEmpty()) {
-            text.append(LINES.encodeToString(content.toByteArray())).append('\n');
-        }
-        return text.append(END).append(type).append(DASHES).append('\n').toString();
+        return text.toString().replace(System.lineSeparator(), "\n");
     }
 
     /** The header lines alone, sorted by name, each with its newline. */
@@ -126,50 +117,5 @@ public record Pem(String type, Map<String, String> headers, ByteString content) 
                 .forEach((name, value) ->
                         text.append(name).append(": ").append(value).append('\n'));
         return text.toString();
-    }
-
-    /** A block whose END line has not been read yet. */
-    private static final class Block {
-        private final String type;
-        private final int line;
-        private final Map<String, String> headers = new TreeMap<>();
-        private final StringBuilder base64 = new StringBuilder();
-        private boolean inContent;
-
-        private Block(String type, int line) {
-            this.type = type;
-            this.line = line;
-        }
-
-        private void add(String text, String source, int number) throws CredentialException {
-            int colon = text.indexOf(':');
-            if (!inContent && colon > 0) {
-                String name = text.substring(0, colon);
-                String value = text.substring(colon + 1).strip();
-                if (!HEADER_NAME.matcher(name).matches() || value.chars().anyMatch(c -> c < ' ' || c > '~')) {
-                    throw new CredentialException(source + ", line " + number + ": invalid PEM header");
-                }
-                if (headers.put(name, value) != null) {
-                    throw new CredentialException(source + ", line " + number + ": duplicate header " + name);
-                }
-            } else if (text.isEmpty()) {
-                inContent = inContent || !headers.isEmpty();
-            } else {
-                inContent = true;
-                base64.append(text);
-            }
-        }
-
-        private Pem close(String source) throws CredentialException {
-            try {
-                return new Pem(
-                        type, headers, ByteString.copyFrom(Base64.getDecoder().decode(base64.toString())));
-            } catch (IllegalArgumentException e) {
-                throw new CredentialException(
-                        source + ": block \"" + type + "\" at line " + line
-                                + " is not valid base64; the file is corrupt",
-                        e);
-            }
-        }
     }
 }

@@ -93,15 +93,27 @@ class PemTest {
     }
 
     @Test
-    void errorsIncludeReasonAndLine() {
+    void errorsIncludeTheReason() {
         assertThatThrownBy(() -> parse("nothing here")).hasMessageContaining("contains no PEM block");
-        assertThatThrownBy(() -> parse("-----BEGIN A-----\nAAAA\n")).hasMessageContaining("the file is truncated");
+        assertThatThrownBy(() -> parse("-----BEGIN A-----\nAAAA\n"))
+                .hasMessage("test: -----END A----- not found; the file is truncated or corrupt");
         assertThatThrownBy(() -> parse("x\n-----BEGIN A-----\nAAAA\n-----END B-----"))
-                .hasMessageContaining("line 4: END line does not match block \"A\" at line 2");
+                .hasMessageContaining("-----END A----- not found");
         assertThatThrownBy(() -> parse("-----BEGIN A-----\nA*AA\n-----END A-----"))
-                .hasMessageContaining("is not valid base64");
+                .hasMessageContaining("base64");
         assertThatThrownBy(() -> parse("-----BEGIN A-----\na: 1\na: 2\n\n-----END A-----"))
                 .hasMessageContaining("duplicate header");
+        assertThatThrownBy(() -> parse("-----BEGIN A-----\nAAAA\n-----BEGIN A-----\nAAAA\n-----END A-----"))
+                .hasMessageContaining("base64");
+        assertThatThrownBy(() -> Pem.parse(ByteString.copyFrom(new byte[] {'\n', (byte) 0xfc}), "test"))
+                .hasMessageContainingAll("test", "not UTF-8 text: line 2");
+    }
+
+    @Test
+    void readsIndentedBlocksAndWritesPlainOnes() throws Exception {
+        String text = "-----BEGIN A-----\na: 1\nb: x:y\n\n" + "A".repeat(64) + "\nAQ==\n-----END A-----\n";
+
+        assertThat(parse(text.indent(4)).getFirst().encode()).isEqualTo(text);
     }
 
     private static List<Pem> parse(String text) throws CredentialException {

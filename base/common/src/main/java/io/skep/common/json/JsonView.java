@@ -1,7 +1,9 @@
 package io.skep.common.json;
 
+import io.skep.common.text.TextDecoder;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +16,12 @@ public record JsonView(@Nullable Object value) {
     /** Parses a document. */
     public static JsonView read(byte[] text) throws IOException {
         return new JsonView(JsonTree.read(text));
+    }
+
+    /** Parses a file that people edit, in any encoding of {@link TextDecoder}. A blank file is {@link #EMPTY}. */
+    public static JsonView readEdited(byte[] content) throws IOException {
+        String text = TextDecoder.decode("the file", content);
+        return text.isBlank() ? EMPTY : read(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns the value at a path of field names. */

@@ -1,5 +1,6 @@
 /**
- * Text that users type or read: sizes, durations, spelling suggestions, and escaping for terminals and shells.
+ * Text that users type or read: decoding, sizes, durations, spelling suggestions, and escaping for terminals and
+ * shells.
  *
  * <p>Start with {@link ControlCharacters} and {@link ShellWords}.
  */

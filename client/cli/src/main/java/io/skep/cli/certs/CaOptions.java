@@ -1,10 +1,10 @@
 package io.skep.cli.certs;
 
 import io.skep.certs.CredentialException;
-import io.skep.certs.TextDecoder;
 import io.skep.certs.api.CertificateDirectory;
 import io.skep.cli.cluster.KnownClusters;
 import io.skep.cli.command.CommandContext;
+import io.skep.common.text.TextDecoder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -80,14 +80,14 @@ public final class CaOptions {
 
     private static String readFirstLine(Path file) throws CredentialException {
         try {
-            return TextDecoder.decode(Files.readAllBytes(file))
+            return TextDecoder.decode("it", Files.readAllBytes(file))
                     .lines()
                     .findFirst()
                     .orElse("");
         } catch (NoSuchFileException e) {
             throw new CredentialException("passphrase file " + file + " does not exist", e);
         } catch (IOException e) {
-            throw new CredentialException("failed to read passphrase file " + file + " as text", e);
+            throw new CredentialException("failed to read passphrase file " + file + ": " + e.getMessage(), e);
         }
     }
 

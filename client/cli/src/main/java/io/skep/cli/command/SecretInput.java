@@ -1,10 +1,9 @@
 package io.skep.cli.command;
 
 import io.skep.certs.CredentialException;
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.TextDecoder;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +21,7 @@ public final class SecretInput {
     /** Prompts for a secret on a terminal, and otherwise reads a line of standard input. */
     public static String ask(CommandContext terminal, String question) throws IOException {
         if (!CommandContext.hasTerminal()) {
-            return TextDecoder.decode(System.in.readNBytes(INPUT_BYTES_MAX))
+            return TextDecoder.decode("the input", System.in.readNBytes(INPUT_BYTES_MAX))
                     .lines()
                     .findFirst()
                     .orElse("");
@@ -53,9 +52,7 @@ public final class SecretInput {
             if (bytes.length > FILE_BYTES_MAX) {
                 throw new IOException(file + " exceeds the limit of 64 KiB for a key or password file");
             }
-            return TextDecoder.decode(bytes).replace("\r\n", "\n");
-        } catch (CharacterCodingException e) {
-            throw new IOException(file + " is not a text file in UTF-8 or UTF-16", e);
+            return TextDecoder.decode(file.toString(), bytes).replace("\r\n", "\n");
         }
     }
 

@@ -1,6 +1,5 @@
 package io.skep.cli.engine;
 
-import io.skep.certs.TextDecoder;
 import io.skep.common.Digests;
 import io.skep.common.json.JsonView;
 import java.io.IOException;
@@ -154,8 +153,7 @@ public record DockerConfigDirectory(Path path) {
 
     private static JsonView read(Path file) throws IOException {
         try {
-            String text = TextDecoder.decode(Files.readAllBytes(file));
-            return text.isBlank() ? JsonView.EMPTY : JsonView.read(text.getBytes(StandardCharsets.UTF_8));
+            return JsonView.readEdited(Files.readAllBytes(file));
         } catch (IOException e) {
             throw new IOException(
                     "failed to read " + file + ": " + (Files.isReadable(file) ? e.getMessage() : "permission denied"),

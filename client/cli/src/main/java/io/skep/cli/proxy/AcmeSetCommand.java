@@ -4,8 +4,8 @@ import io.skep.apitypes.proxy.AcmeOptions;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.text.TextDecoder;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +82,7 @@ final class AcmeSetCommand implements Callable<Integer> {
         AcmeOptions settings = new AcmeOptions(
                 email,
                 directory,
-                caCertificate == null ? "" : Files.readString(caCertificate),
+                caCertificate == null ? "" : TextDecoder.read(caCertificate),
                 dnsProvider,
                 dnsSecret,
                 dnsServer,

@@ -2,15 +2,15 @@ package io.skep.cli.proxy;
 
 import io.skep.apitypes.proxy.DeviceRoute;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
-import io.skep.certs.TextDecoder;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.WideningOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.user.UserDirectory;
 import io.skep.common.network.UserNames;
+import io.skep.common.text.InvalidTextException;
+import io.skep.common.text.TextDecoder;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -150,11 +150,11 @@ final class RouteAddCommand implements Callable<Integer> {
             return tls;
         }
         try (InputStream in = Files.newInputStream(Path.of(tls))) {
-            return TextDecoder.decode(in.readNBytes(FILE_BYTES_MAX));
+            return TextDecoder.decode(tls, in.readNBytes(FILE_BYTES_MAX));
         } catch (NoSuchFileException e) {
             throw new IOException(
                     "invalid --tls \"" + tls + "\": no such file; expected a PEM file, public or unverified", e);
-        } catch (CharacterCodingException e) {
+        } catch (InvalidTextException e) {
             throw new IOException(tls + " is not PEM; convert it with: openssl x509 -inform der -in FILE", e);
         }
     }

@@ -1,9 +1,7 @@
 package io.skep.compose.commit;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.skep.apitypes.stack.StackFiles;
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.TextDecoder;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.ExistingStacks;
@@ -148,7 +146,7 @@ final class CommitDeployment {
 
     private CommitProject load(Path checkout, Diagnostics diagnostics) throws IOException {
         byte[] envFile = Base64.getDecoder().decode(request.envFile());
-        redactor.addVariables(TextDecoder.isUtf16(envFile) ? TextDecoder.decode(envFile) : new String(envFile, UTF_8));
+        redactor.addVariables(TextDecoder.decode(CommitProject.ENV_FILE, envFile));
         CheckoutFiles.normalizeModes(checkout);
         return CommitProject.load(
                 request.stack(),

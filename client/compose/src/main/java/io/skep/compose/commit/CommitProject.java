@@ -26,7 +26,7 @@ import java.util.Set;
 
 /** The Compose project in a checkout. Nothing in it comes from this node's other files or its environment. */
 record CommitProject(ComposeProject project, CheckoutFiles files) {
-    private static final String ENV_FILE = "--env-file";
+    static final String ENV_FILE = "--env-file";
 
     /**
      * Reads the project.

@@ -3,9 +3,9 @@ package io.skep.compose.deploy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.certs.PrivateFiles;
-import io.skep.certs.TextDecoder;
 import io.skep.common.image.ReferenceGrammar;
 import io.skep.common.json.JsonView;
+import io.skep.common.text.TextDecoder;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -60,9 +60,8 @@ public final class DockerLogins implements RegistryLogins {
 
     /** Adds a login to the file, and returns its path. */
     public Path store(String server, String user, String password) throws IOException {
-        JsonView config = Files.exists(file)
-                ? JsonView.read(TextDecoder.decode(Files.readAllBytes(file)).getBytes(UTF_8))
-                : JsonView.EMPTY;
+        JsonView config =
+                Files.exists(file) ? JsonView.read(TextDecoder.read(file).getBytes(UTF_8)) : JsonView.EMPTY;
         if (!config.texts("credHelpers")
                 .getOrDefault(server, config.text("credsStore"))
                 .isEmpty()) {
@@ -86,8 +85,7 @@ public final class DockerLogins implements RegistryLogins {
             return login;
         }
         try {
-            JsonView config =
-                    JsonView.read(TextDecoder.decode(Files.readAllBytes(file)).getBytes(UTF_8));
+            JsonView config = JsonView.read(TextDecoder.read(file).getBytes(UTF_8));
             String helper = config.texts("credHelpers").getOrDefault(server, config.text("credsStore"));
             if (!helper.isEmpty()) {
                 JsonView stored = askHelper(helper, server);

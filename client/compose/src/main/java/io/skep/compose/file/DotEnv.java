@@ -1,11 +1,11 @@
 package io.skep.compose.file;
 
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.InvalidTextException;
+import io.skep.common.text.TextDecoder;
 import io.skep.common.variables.DotEnvParser;
 import io.skep.common.variables.Interpolation;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;
-import java.nio.charset.CharacterCodingException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,13 +36,9 @@ final class DotEnv {
             throw position(1).error("the file exceeds the limit of 1 MiB");
         }
         try {
-            String decoded = TextDecoder.decode(content);
-            if (decoded.indexOf('\0') >= 0) {
-                throw position(1).error("the file is binary, or UTF-16 without a byte order mark; save it as UTF-8");
-            }
-            return decoded;
-        } catch (CharacterCodingException e) {
-            throw position(1).error("the file is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8");
+            return TextDecoder.decode("the file", content);
+        } catch (InvalidTextException e) {
+            throw position(1).error(String.valueOf(e.getMessage()));
         }
     }
 

@@ -5,6 +5,7 @@ import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTree.Entry;
 import io.skep.common.files.FileTree.Part;
 import io.skep.compose.ship.TreeListing.Listed;
+import io.skep.compose.sops.SopsDecryptor;
 import io.skep.linux.NativeSha256;
 import java.io.IOException;
 import java.io.InputStream;
@@ -126,7 +127,9 @@ record FileRun(Path base, List<Listed> files, long bytes) {
             }
             ofFiles.put(fileHash.digest());
             ofFiles.put(
-                    StandInFiles.isLfsPointer(head) ? LFS_POINTER : StandInFiles.isEncrypted(head) ? ENCRYPTED : PLAIN);
+                    StandInFiles.isLfsPointer(head)
+                            ? LFS_POINTER
+                            : SopsDecryptor.isEncrypted(head) ? ENCRYPTED : PLAIN);
         }
         return digests.rewind();
     }

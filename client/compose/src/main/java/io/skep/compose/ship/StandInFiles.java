@@ -1,9 +1,6 @@
 package io.skep.compose.ship;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import io.skep.certs.TextDecoder;
-import io.skep.compose.sops.SopsDecryptor;
+import io.skep.common.text.TextDecoder;
 import java.util.regex.Pattern;
 
 /** Recognizes the files that a repository has in place of their content, and that a container gets as they are. */
@@ -11,7 +8,7 @@ public final class StandInFiles {
     private static final int WHOLE_BYTES_MAX = 1 << 20;
     private static final int POINTER_BYTES_MAX = 1024;
     private static final Pattern POINTER =
-            Pattern.compile("(\u00ef\u00bb\u00bf)?version https://(git-lfs|hawser)\\.github\\.com/spec/v1\r?\n");
+            Pattern.compile("version https://(git-lfs|hawser)\\.github\\.com/spec/v1\r?\n");
 
     private StandInFiles() {}
 
@@ -32,12 +29,6 @@ public final class StandInFiles {
 
     public static boolean isLfsPointer(byte[] head) {
         return head.length < POINTER_BYTES_MAX
-                && POINTER.matcher(new String(head, ISO_8859_1)).lookingAt();
-    }
-
-    public static boolean isEncrypted(byte[] head) {
-        // Most files need not be decoded.
-        return (TextDecoder.isUtf16(head) || new String(head, ISO_8859_1).contains("ENC["))
-                && SopsDecryptor.isEncrypted(head);
+                && POINTER.matcher(TextDecoder.searchable(head)).lookingAt();
     }
 }

@@ -1,8 +1,7 @@
 package io.skep.compose.ship;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.skep.common.files.FileTree;
+import io.skep.common.text.TextDecoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -145,8 +144,7 @@ public final class UntrackedFiles {
             } else if (entry.size() > SETTINGS_BYTES_MAX) {
                 return true;
             }
-            String head = head(entry.path());
-            return head.contains("\0") && !head.startsWith("\u00ff\u00fe") && !head.startsWith("\u00fe\u00ff");
+            return head(entry.path()).contains("\0");
         } catch (IOException e) {
             return true;
         }
@@ -230,7 +228,7 @@ public final class UntrackedFiles {
 
     private String head(String path) throws IOException {
         try (InputStream in = Files.newInputStream(locate(path))) {
-            return new String(in.readNBytes(HEAD_BYTES), ISO_8859_1);
+            return TextDecoder.searchable(in.readNBytes(HEAD_BYTES));
         }
     }
 }

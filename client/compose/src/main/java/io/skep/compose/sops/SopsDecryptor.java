@@ -1,19 +1,17 @@
 package io.skep.compose.sops;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.backup.file.age.AgePrivateKey;
-import io.skep.certs.TextDecoder;
 import io.skep.common.json.JsonParser;
 import io.skep.common.json.JsonView;
+import io.skep.common.text.TextDecoder;
 import io.skep.http.JsonText;
 import io.skep.yaml.YamlReader;
 import io.skep.yaml.YamlValue;
 import io.skep.yaml.YamlWriter;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -45,21 +43,13 @@ public final class SopsDecryptor {
         this.decrypted = decrypted;
     }
 
+    /** A damaged file counts too, so that it is rejected, and not deployed as it is. A binary one does not. */
     public static boolean isEncrypted(byte[] content) {
-        String text = text(content);
+        String text = TextDecoder.searchable(content);
         return text.contains("ENC[AES256_GCM,")
+                && !(text.contains("\0") && text.contains("\uFFFD"))
                 && Stream.of(DOTENV, TREE, INI)
                         .anyMatch(format -> format.matcher(text).find());
-    }
-
-    private static String text(byte[] content) {
-        try {
-            return TextDecoder.decode(content);
-        } catch (CharacterCodingException e) {
-            // Damaged text must fail its integrity check, not be deployed as it is. Binary files have NUL characters.
-            String damaged = new String(content, TextDecoder.isUtf16(content) ? UTF_16 : UTF_8);
-            return damaged.contains("\0") ? "" : damaged;
-        }
     }
 
     /** Returns the plaintext of an encrypted file, and any other file unchanged. */
@@ -68,7 +58,7 @@ public final class SopsDecryptor {
             return content;
         }
         try {
-            String text = text(content);
+            String text = TextDecoder.decode("it", content);
             if (content.length > YamlReader.BYTES_MAX) {
                 throw new IOException("it exceeds the limit of 1 MiB");
             }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.ship.StandInFiles;
+import io.skep.compose.sops.SopsDecryptor;
 import io.skep.compose.spec.StackModel.Data;
 import io.skep.compose.spec.StackModel.DataKind;
 import java.io.IOException;
@@ -218,7 +219,7 @@ final class DataConverter {
         byte[] content = scope.read(file, file.text(), bytesMax, kind == DataKind.SECRET);
         if (StandInFiles.isLfsPointer(content)) {
             scope.diagnostics().note(file, StandInFiles.pointerNote(file.text()));
-        } else if (StandInFiles.isEncrypted(content)) {
+        } else if (SopsDecryptor.isEncrypted(content)) {
             scope.diagnostics().note(file, StandInFiles.encryptedNote(file.text()));
         }
         return counted(file, content);

@@ -6,7 +6,7 @@ import io.skep.apitypes.backup.StateBackupRoutes;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.PrivateFiles;
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.TextDecoder;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
@@ -101,8 +101,7 @@ public record ClusterDirectory(Path path) {
     /** Writes an encrypted backup of the cluster state from a manager, and returns its file. */
     Path backUp(SkepHost manager, HostPlan plan, Instant now) throws IOException {
         Path keyFile = secret(BACKUP_KEY, AgePrivateKey.generate().fileText());
-        AgePrivateKey key = AgePrivateKey.parseFile(TextDecoder.decode(Files.readAllBytes(keyFile)))
-                .getFirst();
+        AgePrivateKey key = AgePrivateKey.parseFile(TextDecoder.read(keyFile)).getFirst();
         String name = "before-upgrade-"
                 + now.truncatedTo(ChronoUnit.SECONDS).toString().replaceAll("[-:]", "");
         byte[] encrypted;

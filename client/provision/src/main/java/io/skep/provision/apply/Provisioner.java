@@ -5,7 +5,7 @@ import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.apitypes.volume.VolumePolicyStatus;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.TextDecoder;
 import io.skep.http.ApiClient;
 import io.skep.http.PendingSettings;
 import io.skep.http.WideningConsent;
@@ -28,7 +28,6 @@ import io.skep.provision.plan.Observation;
 import io.skep.provision.plan.PlanOptions;
 import io.skep.provision.release.PackageSupply;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -457,7 +456,7 @@ public final class Provisioner {
         String password = local.variables().getOrDefault("RESTIC_PASSWORD", "");
         if (password.isBlank()) {
             Path file = local.directory().repositoryPassword();
-            password = TextDecoder.decode(Files.readAllBytes(file));
+            password = TextDecoder.read(file);
             progress.note("The password of the backup repository is in " + file
                     + ". Keep a copy: nothing can be restored without it.");
         }

@@ -1,9 +1,9 @@
 package io.skep.provision.host;
 
-import io.skep.certs.TextDecoder;
 import io.skep.common.json.JsonTree;
 import io.skep.common.json.JsonView;
 import io.skep.common.network.Subnet;
+import io.skep.common.text.TextDecoder;
 import io.skep.provision.ssh.CanonicalAddress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -111,7 +111,7 @@ final class FactLines {
     /** Parses a JSON object in any encoding that {@link TextDecoder} accepts. An empty file is an empty object. */
     static JsonView jsonObject(String name, byte[] content) throws IOException {
         try {
-            String text = TextDecoder.decode(content);
+            String text = TextDecoder.decode("the file", content);
             Object value = text.isBlank() ? Map.of() : JsonTree.read(text.getBytes(StandardCharsets.UTF_8));
             if (value instanceof Map) {
                 return new JsonView(value);

@@ -1,7 +1,7 @@
 package io.skep.provision.host;
 
-import io.skep.certs.TextDecoder;
 import io.skep.common.Digests;
+import io.skep.common.text.TextDecoder;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -172,7 +172,7 @@ public final class SkepPackage {
         }
         Matcher line = Pattern.compile(
                         "(?m)^(\\p{XDigit}{64}) [ *]" + Pattern.quote(String.valueOf(path.getFileName())) + "$")
-                .matcher(TextDecoder.decode(content));
+                .matcher(TextDecoder.decode(sums.toString(), content));
         if (line.find() && !line.group(1).equalsIgnoreCase(actual)) {
             throw new IOException(path + " does not match its checksum in " + sums + "; copy both files again");
         }

@@ -1,6 +1,6 @@
 package io.skep.provision.inventory;
 
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.TextDecoder;
 import io.skep.provision.inventory.InventoryHost.Role;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.yaml.YamlReader;
@@ -41,7 +41,7 @@ public final class InventoryEditor {
     private InventoryEditor(String name, byte[] content) throws IOException {
         this.name = name;
         hosts = InventoryReader.read(name, content).hosts();
-        String text = TextDecoder.decode(content);
+        String text = TextDecoder.decode(name, content);
         lines = new ArrayList<>(text.lines().toList());
         lineEnd = text.contains("\r\n") ? "\r\n" : "\n";
         YamlValue.Member key = Objects.requireNonNull(

@@ -1,7 +1,7 @@
 package io.skep.provision.inventory;
 
-import io.skep.certs.TextDecoder;
 import io.skep.common.text.DurationText;
+import io.skep.common.text.TextDecoder;
 import io.skep.http.JsonText;
 import io.skep.provision.inventory.ApiSettings.Value;
 import io.skep.yaml.YamlException;
@@ -10,7 +10,6 @@ import io.skep.yaml.YamlValue;
 import io.skep.yaml.YamlValue.Mapping;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -159,15 +158,14 @@ final class SettingsMapping {
         try (InputStream in = Files.newInputStream(NamedFiles.path(name, position))) {
             byte[] bytes = in.readNBytes(ApiSettings.FILE_BYTES_MAX + 1);
             if (bytes.length <= ApiSettings.FILE_BYTES_MAX) {
-                return TextDecoder.decode(bytes);
+                return TextDecoder.decode("it", bytes);
             }
             cause = "it exceeds the limit of " + (ApiSettings.FILE_BYTES_MAX >> 10) + " KiB";
         } catch (NoSuchFileException e) {
             cause = "it does not exist; a relative path starts in the directory of the cluster file";
         } catch (AccessDeniedException e) {
             cause = "permission denied";
-        } catch (CharacterCodingException e) {
-            cause = "it is not text in UTF-8 or UTF-16";
+
         } catch (IOException | InvalidPathException e) {
             cause = String.valueOf(e.getMessage());
         }

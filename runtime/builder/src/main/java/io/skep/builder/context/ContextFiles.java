@@ -5,6 +5,7 @@ import io.skep.builder.dockerfile.IgnoreFile;
 import io.skep.builder.dockerfile.PathPatterns;
 import io.skep.builder.dockerfile.SourceText;
 import io.skep.common.EngineException;
+import io.skep.common.text.TextDecoder;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
@@ -36,7 +37,7 @@ public final class ContextFiles {
         } catch (IllegalArgumentException e) {
             throw EngineException.invalid("failed to parse .dockerignore: " + e.getMessage());
         }
-        if (!SourceText.charset(bytes).equals(StandardCharsets.UTF_8)) {
+        if (!TextDecoder.charset(bytes).equals(StandardCharsets.UTF_8)) {
             removeAll(directory, ignored);
             return;
         }

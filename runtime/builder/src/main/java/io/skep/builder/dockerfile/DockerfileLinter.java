@@ -63,8 +63,7 @@ public final class DockerfileLinter {
 
     /** Returns an instruction's keyword in its original case. */
     private String originalKeyword(Instruction instruction) {
-        String line =
-                lines.get(instruction.lines().first() - 1).replace("\uFEFF", "").stripLeading();
+        String line = lines.get(instruction.lines().first() - 1).stripLeading();
         int length = instruction.keyword().length();
         return line.length() < length ? instruction.keyword() : line.substring(0, length);
     }

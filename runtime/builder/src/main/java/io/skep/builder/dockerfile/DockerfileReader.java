@@ -29,8 +29,7 @@ final class DockerfileReader {
     private int next;
 
     private DockerfileReader(String text) {
-        String clean = text.startsWith("\uFEFF") ? text.substring(1) : text;
-        lines = List.of(clean.split("\n", -1));
+        lines = List.of(text.split("\n", -1));
     }
 
     static Content read(String text) {

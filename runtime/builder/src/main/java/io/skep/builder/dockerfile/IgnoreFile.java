@@ -15,9 +15,8 @@ public final class IgnoreFile {
      */
     public static List<String> patterns(String text) {
         List<String> patterns = new ArrayList<>();
-        String clean = text.startsWith("\uFEFF") ? text.substring(1) : text;
         int number = 0;
-        for (String line : clean.split("\n", -1)) {
+        for (String line : text.split("\n", -1)) {
             number++;
             String pattern = line.strip();
             if (line.startsWith("#") || pattern.isEmpty()) {

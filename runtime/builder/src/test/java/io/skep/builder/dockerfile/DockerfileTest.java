@@ -54,7 +54,7 @@ final class DockerfileTest {
         assertThat(Dockerfile.parse("\n# escape=`\nFROM bb\n").escape()).isEqualTo('\\');
         assertThat(Dockerfile.parse("# a comment\n# escape=`\nFROM bb\n").escape())
                 .isEqualTo('\\');
-        assertThat(Dockerfile.parse("\uFEFF# unknown=1\n# escape=`\nFROM bb\n").escape())
+        assertThat(Dockerfile.parse("# unknown=1\n# escape=`\nFROM bb\n").escape())
                 .isEqualTo('`');
     }
 
@@ -174,8 +174,7 @@ final class DockerfileTest {
 
     @Test
     void parsesDockerignore() {
-        assertThat(IgnoreFile.patterns("\uFEFF# no\n\n ./a/../b/ \n!/c\n #d\n*\n"))
-                .containsExactly("b", "!c", "#d", "*");
+        assertThat(IgnoreFile.patterns("# no\n\n ./a/../b/ \n!/c\n #d\n*\n")).containsExactly("b", "!c", "#d", "*");
     }
 
     /** Each row lists patterns and the files that remain, as observed with dockerd. */

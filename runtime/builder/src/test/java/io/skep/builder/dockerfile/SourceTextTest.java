@@ -16,13 +16,18 @@ class SourceTextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
-    void unicodeIsReadWithAndWithoutAByteOrderMark(String encoding) {
-        for (String mark : new String[] {"", "\uFEFF"}) {
-            byte[] bytes = (mark + ".env\r\ncafé/🐝\r\n").getBytes(Charset.forName(encoding));
+    void honoursTheByteOrderMark(String encoding) {
+        byte[] bytes = "\uFEFF.env\r\ncafé/🐝\r\n".getBytes(Charset.forName(encoding));
+        assertThat(IgnoreFile.patterns(SourceText.decode(".dockerignore", bytes)))
+                .containsExactly(".env", "café/🐝");
+    }
 
-            assertThat(IgnoreFile.patterns(SourceText.decode(".dockerignore", bytes)))
-                    .containsExactly(".env", "café/🐝");
-        }
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+    void doesNotGuessAnEncoding(String encoding) {
+        String text = SourceText.decode("Dockerfile", "# base\r\nFROM bb\r\n".getBytes(Charset.forName(encoding)));
+        assertThatThrownBy(() -> Dockerfile.parse(text)).hasMessageContaining("save it as UTF-8");
+        assertThatThrownBy(() -> IgnoreFile.patterns(text)).hasMessageContaining("save it as UTF-8");
     }
 
     @ParameterizedTest

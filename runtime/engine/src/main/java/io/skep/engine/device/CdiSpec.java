@@ -1,15 +1,14 @@
 package io.skep.engine.device;
 
-import io.skep.certs.TextDecoder;
 import io.skep.common.container.CdiNames;
 import io.skep.common.container.OciMount;
+import io.skep.common.text.TextDecoder;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlReader;
 import io.skep.yaml.YamlValue;
 import io.skep.yaml.YamlValue.Mapping;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,12 +66,10 @@ record CdiSpec(Path file, CdiEdits common, Map<String, CdiEdits> devices) {
             content = in.readNBytes(BYTES_MAX + 1);
         }
         if (file.toString().endsWith(".json") && content.length <= BYTES_MAX) {
-            try {
-                // JSON is YAML, except that it may be indented with tabs. Its strings contain none.
-                content = TextDecoder.decode(content).replace('\t', ' ').getBytes(StandardCharsets.UTF_8);
-            } catch (CharacterCodingException e) {
-                throw new IOException(file + ": the file is not UTF-8; save it as UTF-8", e);
-            }
+            // JSON is YAML, except that it may be indented with tabs. Its strings contain none.
+            content = TextDecoder.decode(file.toString(), content)
+                    .replace('\t', ' ')
+                    .getBytes(StandardCharsets.UTF_8);
         }
         return YamlReader.parse(file.toString(), content);
     }

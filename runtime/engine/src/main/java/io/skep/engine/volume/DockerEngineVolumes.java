@@ -44,7 +44,7 @@ public final class DockerEngineVolumes {
 
     private Path dataRoot(String settingsFile, String standard) {
         try {
-            JsonView settings = JsonView.read(Files.readAllBytes(root.resolve(settingsFile)));
+            JsonView settings = JsonView.readEdited(Files.readAllBytes(root.resolve(settingsFile)));
             // Before Docker 23, "graph" was another name of the key.
             String configured = settings.text(settings.has("data-root") ? "data-root" : "graph");
             return root.resolve(configured.isEmpty() ? standard : configured);

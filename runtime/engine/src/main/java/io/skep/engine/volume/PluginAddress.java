@@ -1,12 +1,11 @@
 package io.skep.engine.volume;
 
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.TextDecoder;
 import io.skep.image.oci.OciJson;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,10 +47,9 @@ sealed interface PluginAddress {
             if (bytes.length > FILE_BYTES_MAX) {
                 throw new IOException("the file is larger than 64 KiB");
             }
-            String text = TextDecoder.decode(bytes).strip();
+            String text = TextDecoder.decode("the file", bytes).strip();
             return name.endsWith(".json") ? fromJson(text) : fromUrl(text, null);
-        } catch (CharacterCodingException e) {
-            throw new IOException("invalid plugin file " + file + ": expected UTF-8 or UTF-16 text", e);
+
         } catch (IOException e) {
             throw new IOException("invalid plugin file " + file + ": " + e.getMessage(), e);
         }

@@ -2,11 +2,11 @@ package io.skep.api.project;
 
 import io.skep.common.Times;
 import io.skep.common.container.ProjectMember;
+import io.skep.common.text.TextDecoder;
 import io.skep.common.volume.MountLabels;
 import io.skep.common.volume.OldData;
 import io.skep.engine.project.LocalProject;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -92,7 +92,7 @@ final class ComposeFileFinder {
     }
 
     private void addReferences(List<String> found, Path file) throws IOException {
-        Matcher words = WORD.matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8).replace("\0", ""));
+        Matcher words = WORD.matcher(TextDecoder.searchable(Files.readAllBytes(file)));
         while (words.find()) {
             String word =
                     words.group(1) != null ? words.group(1) : words.group(2) != null ? words.group(2) : words.group();

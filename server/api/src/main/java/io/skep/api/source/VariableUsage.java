@@ -1,7 +1,8 @@
 package io.skep.api.source;
 
 import io.skep.apitypes.stack.StackFiles;
-import io.skep.certs.TextDecoder;
+import io.skep.common.text.InvalidTextException;
+import io.skep.common.text.TextDecoder;
 import io.skep.common.variables.DotEnvParser;
 import io.skep.common.variables.DotEnvParser.Statement;
 import io.skep.common.variables.Interpolation;
@@ -11,7 +12,6 @@ import io.skep.yaml.YamlValue;
 import io.skep.yaml.YamlValue.Mapping;
 import io.skep.yaml.YamlValue.Scalar;
 import io.skep.yaml.YamlValue.Sequence;
-import java.nio.charset.CharacterCodingException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -113,8 +113,8 @@ final class VariableUsage {
     List<Statement> statements(StackFiles.File file) {
         try {
             return DotEnvParser.parse(
-                    TextDecoder.decode(file.content().toByteArray()), rawFiles.contains(key(file.path())));
-        } catch (CharacterCodingException | DotEnvParser.SyntaxException _) {
+                    TextDecoder.decode(file.path(), file.content().toByteArray()), rawFiles.contains(key(file.path())));
+        } catch (InvalidTextException | DotEnvParser.SyntaxException _) {
             return null;
         }
     }

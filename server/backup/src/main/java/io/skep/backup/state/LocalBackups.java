@@ -9,6 +9,7 @@ import io.skep.backup.file.age.AgeRecipient;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.PrivateFiles.Readers;
 import io.skep.certs.swarm.UnlockKey;
+import io.skep.common.text.TextDecoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -161,7 +162,7 @@ public final class LocalBackups {
 
     private AgePrivateKey readKey() throws IOException {
         try {
-            return AgePrivateKey.parseFile(Files.readString(keyFile, StandardCharsets.ISO_8859_1))
+            return AgePrivateKey.parseFile(TextDecoder.decode("it", Files.readAllBytes(keyFile)))
                     .getFirst();
         } catch (IOException e) {
             throw new IOException("failed to read " + keyFile + ": " + e.getMessage(), e);

@@ -3,8 +3,6 @@ package io.skep.daemon.adopt;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.certs.TextDecoder;
-import io.skep.common.json.JsonTree;
 import io.skep.common.json.JsonView;
 import io.skep.common.network.Subnet;
 import io.skep.config.Configuration;
@@ -202,9 +200,8 @@ final class DockerSettings {
     }
 
     static Map<String, @Nullable Object> read(Path file) throws IOException {
-        String text = Files.exists(file) ? TextDecoder.decode(Files.readAllBytes(file)) : "";
         try {
-            return new JsonView(text.isBlank() ? null : JsonTree.read(text.getBytes(StandardCharsets.UTF_8))).fields();
+            return (Files.exists(file) ? JsonView.readEdited(Files.readAllBytes(file)) : JsonView.EMPTY).fields();
         } catch (IOException e) {
             throw new IOException("failed to read " + file + ": " + e.getMessage(), e);
         }

@@ -36,7 +36,7 @@ final class HostLogins {
             try {
                 Path file = Path.of(HostCommand.run("getent", "passwd", user).split(":", -1)[5], ".docker/config.json");
                 if (Files.isRegularFile(file)) {
-                    headers.putAll(read(user, JsonView.read(Files.readAllBytes(file))));
+                    headers.putAll(read(user, JsonView.readEdited(Files.readAllBytes(file))));
                 }
             } catch (IOException e) {
                 report.accept(warning(

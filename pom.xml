@@ -83,6 +83,7 @@
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.52.0</errorprone.version>
     <grpc.version>1.86.0</grpc.version>
+    <gson.version>2.15.0</gson.version>
     <jmh.version>1.37</jmh.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -356,6 +357,18 @@
         <groupId>io.airlift</groupId>
         <artifactId>aircompressor-v3</artifactId>
         <version>${aircompressor.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
+        <exclusions>
+          <!-- The client would get another version than the daemon, with which it shares a directory. -->
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>io.avaje</groupId>

@@ -18,6 +18,11 @@
       <artifactId>protobuf-java</artifactId>
     </dependency>
     <dependency>
+      <!-- Reads JSON. Unlike avaje-json-core, which writes it, it is strict and takes strings of any length. -->
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.skep</groupId>
       <artifactId>property</artifactId>
       <scope>test</scope>

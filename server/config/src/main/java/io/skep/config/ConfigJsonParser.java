@@ -1,40 +1,39 @@
 package io.skep.config;
 
-import io.skep.common.json.JsonParser;
+import com.google.gson.stream.JsonReader;
+import io.skep.common.json.InvalidJsonException;
+import io.skep.common.json.JsonTree;
 import io.skep.config.ConfigJson.Position;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * Parses a hand-written JSON file. Unlike the API's JSON reader, it gives the line and column of every value and error,
- * and rejects duplicate keys. Nesting is limited to {@link #MAXIMUM_DEPTH}.
+ * Parses a hand-written JSON file. Unlike {@link JsonTree}, it gives the line and column of every value and error, and
+ * rejects duplicate keys. Nesting is limited to {@link #MAXIMUM_DEPTH}.
  */
-final class ConfigJsonParser implements JsonParser.ValueFactory<ConfigJson> {
+final class ConfigJsonParser {
     static final int MAXIMUM_DEPTH = 32;
 
-    private final byte[] bytes;
+    /** Finds the keys and values of a valid document in their order, because the reader does not say where they are. */
+    private static final Pattern TOKEN = Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|[{\\[]|[\\w.+-]++");
 
-    // Both are indexed by byte offset, and have an entry for the end of the file.
-    private final int[] lines;
-    private final int[] columns;
-
-    private @Nullable SyntaxException duplicateKey;
+    private final String text;
+    private final JsonReader reader;
+    private final Matcher tokens;
+    private int counted;
+    private Position position = new Position(1, 1);
 
     private ConfigJsonParser(String text) {
-        bytes = text.getBytes(StandardCharsets.UTF_8);
-        lines = new int[bytes.length + 1];
-        columns = new int[bytes.length + 1];
-        lines[0] = 1;
-        columns[0] = 1;
-        for (int i = 0; i < bytes.length; i++) {
-            boolean continuation = (bytes[i] & 0xc0) == 0x80;
-            lines[i + 1] = lines[i] + (bytes[i] == '\n' ? 1 : 0);
-            columns[i + 1] = bytes[i] == '\n' ? 1 : columns[i] + (continuation ? 0 : 1);
-        }
+        this.text = text;
+        reader = new JsonReader(new StringReader(text));
+        tokens = TOKEN.matcher(text);
     }
 
     /** A JSON syntax error. */
@@ -53,96 +52,65 @@ final class ConfigJsonParser implements JsonParser.ValueFactory<ConfigJson> {
 
     static ConfigJson parse(String text) throws SyntaxException {
         ConfigJsonParser parser = new ConfigJsonParser(text);
-        ConfigJson value;
         try {
-            value = JsonParser.parse(parser.bytes, MAXIMUM_DEPTH, parser);
-        } catch (JsonParser.SyntaxException e) {
-            // A misspelt literal is reported where it starts.
-            int offset = e.offset()
-                    - (e.problem() == JsonParser.Problem.INVALID_LITERAL
-                            ? e.preceding().length()
-                            : 0);
-            throw new SyntaxException(parser.position(offset), describe(e, parser.describeCharacter(offset)));
+            JsonTree.read(text, MAXIMUM_DEPTH);
+            return parser.value();
+        } catch (InvalidJsonException e) {
+            throw new SyntaxException(parser.advanceTo(e.offset()), e.problem());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        if (parser.duplicateKey != null) {
-            throw parser.duplicateKey;
-        }
-        return value;
     }
 
-    @Override
-    public ConfigJson string(int offset, String value) {
-        return new ConfigJson.Text(position(offset), value);
-    }
-
-    @Override
-    public ConfigJson number(int offset, String notation) {
-        return new ConfigJson.Numeral(position(offset), notation);
-    }
-
-    @Override
-    public ConfigJson literal(int offset, @Nullable Boolean value) {
-        return value == null ? new ConfigJson.Null(position(offset)) : new ConfigJson.Bool(position(offset), value);
-    }
-
-    @Override
-    public ConfigJson array(int offset, List<ConfigJson> elements) {
-        return new ConfigJson.Array(position(offset), List.copyOf(elements));
-    }
-
-    @Override
-    public ConfigJson object(int offset, List<JsonParser.Field<ConfigJson>> fields) {
-        List<ConfigJson.Member> members = new ArrayList<>();
-        Map<String, Position> seen = new HashMap<>();
-        for (JsonParser.Field<ConfigJson> field : fields) {
-            Position at = position(field.offset());
-            Position first = seen.putIfAbsent(field.name(), at);
-            if (first != null && duplicateKey == null) {
-                duplicateKey = new SyntaxException(
-                        at,
-                        "duplicate key \"" + field.name() + "\", first set in line " + first.line() + "; remove one");
+    private ConfigJson value() throws IOException, SyntaxException {
+        Position at = nextPosition();
+        return switch (reader.peek()) {
+            case BEGIN_OBJECT -> new ConfigJson.Members(at, members());
+            case BEGIN_ARRAY -> {
+                List<ConfigJson> elements = new ArrayList<>();
+                for (reader.beginArray(); reader.hasNext(); ) {
+                    elements.add(value());
+                }
+                reader.endArray();
+                yield new ConfigJson.Array(at, List.copyOf(elements));
             }
-            members.add(new ConfigJson.Member(at, field.name(), field.value()));
-        }
-        return new ConfigJson.Members(position(offset), List.copyOf(members));
-    }
-
-    private Position position(int offset) {
-        return new Position(lines[offset], columns[offset]);
-    }
-
-    private static String describe(JsonParser.SyntaxException error, String found) {
-        return switch (error.problem()) {
-            case TOO_DEEP -> "nested more than " + MAXIMUM_DEPTH + " levels deep";
-            case EXPECTED_VALUE -> "expected a value, found " + found;
-            case INVALID_LITERAL ->
-                "expected true, false, null, a number, a string, an array or an object, found " + found;
-            case EXPECTED_NAME -> "expected a key in double quotes, found " + found;
-            case EXPECTED_COLON -> "expected ':' after the key \"" + error.preceding() + "\", found " + found;
-            case EXPECTED_OBJECT_END -> "expected '}' or a comma, found " + found;
-            case EXPECTED_ARRAY_END -> "expected ']' or a comma, found " + found;
-            case UNTERMINATED_STRING -> "unterminated string: found " + found;
-            case INVALID_ESCAPE ->
-                "invalid escape "
-                        + (found.startsWith("'") ? "\\" + found.substring(1, found.length() - 1) : "before " + found)
-                        + "; write a backslash as \\\\";
-            case EXPECTED_HEX_DIGIT -> "expected four hexadecimal digits after \\u, found " + found;
-            case EXPECTED_DIGIT -> "expected a digit, found " + found;
-            case NUMBER_TOO_LONG, EXPONENT_OUT_OF_RANGE -> "the number is too large";
-            case TRAILING_CONTENT -> "expected the end of the file, found " + found;
+            case STRING -> new ConfigJson.Text(at, reader.nextString());
+            case NUMBER -> new ConfigJson.Numeral(at, reader.nextString());
+            case BOOLEAN -> new ConfigJson.Bool(at, reader.nextBoolean());
+            default -> {
+                reader.nextNull();
+                yield new ConfigJson.Null(at);
+            }
         };
     }
 
-    private String describeCharacter(int offset) {
-        if (offset >= bytes.length) {
-            return "the end of the file";
+    private List<ConfigJson.Member> members() throws IOException, SyntaxException {
+        List<ConfigJson.Member> members = new ArrayList<>();
+        Map<String, Position> seen = new HashMap<>();
+        for (reader.beginObject(); reader.hasNext(); ) {
+            Position at = nextPosition();
+            String name = reader.nextName();
+            Position first = seen.putIfAbsent(name, at);
+            if (first != null) {
+                throw new SyntaxException(
+                        at, "duplicate key \"" + name + "\", first set in line " + first.line() + "; remove one");
+            }
+            members.add(new ConfigJson.Member(at, name, value()));
         }
-        int character = new String(bytes, offset, bytes.length - offset, StandardCharsets.UTF_8).codePointAt(0);
-        if (character == '\n' || character == '\r') {
-            return "the end of the line";
+        reader.endObject();
+        return List.copyOf(members);
+    }
+
+    private Position nextPosition() {
+        return advanceTo(tokens.find() ? tokens.start() : text.length());
+    }
+
+    private Position advanceTo(int offset) {
+        for (; counted < offset; counted += Character.charCount(text.codePointAt(counted))) {
+            position = text.charAt(counted) == '\n'
+                    ? new Position(position.line() + 1, 1)
+                    : new Position(position.line(), position.column() + 1);
         }
-        return character < ' '
-                ? String.format("the character U+%04X", character)
-                : "'" + Character.toString(character) + "'";
+        return position;
     }
 }

@@ -45,14 +45,24 @@ class ConfigJsonParserTest {
                 .isInstanceOfSatisfying(
                         ConfigJsonParser.SyntaxException.class,
                         error -> assertThat(error.position()).isEqualTo(new Position(2, 10)))
-                .hasMessage("expected a value, found '\u201c'");
+                .hasMessageContaining("text in double quotes");
+    }
+
+    @Test
+    void positionsFollowLongStringsWithEscapes() throws Exception {
+        String text = "\\\"[1, \\ud83d".repeat(100_000);
+
+        assertThat(((ConfigJson.Array) parse("[\"" + text + "\",\n -0]"))
+                        .elements()
+                        .getLast())
+                .isEqualTo(new ConfigJson.Numeral(new Position(2, 2), "-0"));
     }
 
     @Test
     void nestingIsBounded() {
         assertThatThrownBy(() -> parse("[".repeat(100_000)))
                 .isInstanceOf(ConfigJsonParser.SyntaxException.class)
-                .hasMessage("nested more than 32 levels deep");
+                .hasMessage("nesting exceeds 32 levels");
     }
 
     @Test

@@ -1,95 +1,98 @@
 package io.skep.common.json;
 
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
 import java.io.IOException;
+import java.io.StringReader;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads JSON into maps, lists, strings, decimals, booleans and null.
+ * Reads strict JSON (RFC 8259) into maps, lists, strings, decimals, booleans and null.
  *
- * <p>Nesting is limited to {@value #DEPTH_MAX} levels. As in Go, the last of several fields with the same name wins.
+ * <p>Strings have no length limit. As in Go, invalid Unicode becomes U+FFFD, and the last of several fields with the
+ * same name wins.
  */
 public final class JsonTree {
     /** Deeper than any document of Docker's or of a registry. */
     public static final int DEPTH_MAX = 64;
 
-    /** Stands for null while parsing, because the parser's values are not nullable. */
-    private static final Object NULL = new Object();
+    public static final int NUMBER_LENGTH_MAX = 1000;
 
     private JsonTree() {}
 
-    /**
-     * Parses a JSON document.
-     *
-     * @throws IOException if it is invalid; the message has the cause and the position
-     */
-    public static @Nullable Object read(byte[] text) throws IOException {
+    /** Parses UTF-8 text that is exactly one value. */
+    public static @Nullable Object read(byte[] text) throws InvalidJsonException {
+        return read(new String(text, StandardCharsets.UTF_8), DEPTH_MAX);
+    }
+
+    /** Parses exactly one value, nested at most {@code depthMax} levels deep. */
+    public static @Nullable Object read(String text, int depthMax) throws InvalidJsonException {
+        JsonReader reader = new JsonReader(new StringReader(wellFormed(text)));
+        reader.setStrictness(Strictness.STRICT);
+        reader.setNestingLimit(depthMax);
+        Object value;
         try {
-            return unwrap(JsonParser.parse(text, DEPTH_MAX, new PlainValues()));
-        } catch (JsonParser.SyntaxException e) {
-            throw new IOException(describe(e));
+            value = value(reader);
+        } catch (IOException | NumberFormatException e) {
+            throw InvalidJsonException.of(text, reader, e);
         }
+        try {
+            var _ = reader.peek();
+        } catch (IOException _) {
+            throw InvalidJsonException.trailingContent(text, reader);
+        }
+        return value;
     }
 
-    private static @Nullable Object unwrap(Object value) {
-        return NULL.equals(value) ? null : value;
-    }
-
-    private static String describe(JsonParser.SyntaxException error) {
-        String at = "invalid JSON at byte " + error.offset() + ": ";
-        return switch (error.problem()) {
-            case TOO_DEEP -> at + "nesting exceeds " + DEPTH_MAX + " levels";
-            case EXPECTED_VALUE, INVALID_LITERAL -> at + "expected a value";
-            case EXPECTED_NAME -> at + "expected a field name";
-            case EXPECTED_COLON -> at + "expected ':'";
-            case EXPECTED_OBJECT_END -> at + "expected ',' or '}'";
-            case EXPECTED_ARRAY_END -> at + "expected ',' or ']'";
-            case UNTERMINATED_STRING -> at + "unterminated string";
-            case INVALID_ESCAPE -> at + "invalid escape sequence";
-            case EXPECTED_HEX_DIGIT -> at + "expected four hexadecimal digits";
-            case EXPECTED_DIGIT -> at + "expected a digit";
-            case NUMBER_TOO_LONG -> at + "number is longer than " + JsonParser.NUMBER_LENGTH_MAX + " characters";
-            case EXPONENT_OUT_OF_RANGE -> at + "exponent out of range";
-            case TRAILING_CONTENT -> "unexpected content after JSON";
+    private static @Nullable Object value(JsonReader reader) throws IOException {
+        return switch (reader.peek()) {
+            case BEGIN_OBJECT -> {
+                Map<String, @Nullable Object> object = new LinkedHashMap<>();
+                for (reader.beginObject(); reader.hasNext(); ) {
+                    object.put(reader.nextName(), value(reader));
+                }
+                reader.endObject();
+                yield object;
+            }
+            case BEGIN_ARRAY -> {
+                List<@Nullable Object> array = new ArrayList<>();
+                for (reader.beginArray(); reader.hasNext(); ) {
+                    array.add(value(reader));
+                }
+                reader.endArray();
+                yield array;
+            }
+            case STRING -> reader.nextString();
+            case NUMBER -> number(reader.nextString());
+            case BOOLEAN -> reader.nextBoolean();
+            default -> {
+                reader.nextNull();
+                yield null;
+            }
         };
     }
 
-    private static final class PlainValues implements JsonParser.ValueFactory<Object> {
-        @Override
-        public Object string(int offset, String value) {
-            return value;
+    private static BigDecimal number(String notation) {
+        if (notation.length() > NUMBER_LENGTH_MAX) {
+            throw new NumberFormatException();
         }
+        return new BigDecimal(notation);
+    }
 
-        @Override
-        public Object number(int offset, String notation) {
-            return new BigDecimal(notation);
+    /** Replaces the escapes of unpaired surrogates, which Python's clients send and the reader would reject. */
+    private static String wellFormed(String text) {
+        if (!text.contains("\\ud") && !text.contains("\\uD")) {
+            return text;
         }
-
-        @Override
-        public Object literal(int offset, @Nullable Boolean value) {
-            return value == null ? NULL : value;
-        }
-
-        @Override
-        public Object array(int offset, List<Object> elements) {
-            List<@Nullable Object> array = new ArrayList<>(elements.size());
-            for (Object element : elements) {
-                array.add(unwrap(element));
-            }
-            return array;
-        }
-
-        @Override
-        public Object object(int offset, List<JsonParser.Field<Object>> fields) {
-            Map<String, @Nullable Object> object = new LinkedHashMap<>();
-            for (JsonParser.Field<Object> field : fields) {
-                object.put(field.name(), unwrap(field.value()));
-            }
-            return object;
-        }
+        return Pattern.compile("(\\\\\\\\|\\\\u(?i:d[89ab]..)\\\\u(?i:d[c-f]..))|\\\\u(?i:d[89a-f]\\p{XDigit}{2})")
+                .matcher(text)
+                .replaceAll(escape -> escape.group(1) != null ? "$1" : "\\\\ufffd");
     }
 }

@@ -3,7 +3,6 @@ package io.skep.common.json;
 import io.skep.common.text.TextDecoder;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +20,7 @@ public record JsonView(@Nullable Object value) {
     /** Parses a file that people edit, in any encoding of {@link TextDecoder}. A blank file is {@link #EMPTY}. */
     public static JsonView readEdited(byte[] content) throws IOException {
         String text = TextDecoder.decode("the file", content);
-        return text.isBlank() ? EMPTY : read(text.getBytes(StandardCharsets.UTF_8));
+        return text.isBlank() ? EMPTY : new JsonView(JsonTree.read(text, JsonTree.DEPTH_MAX));
     }
 
     /** Returns the value at a path of field names. */

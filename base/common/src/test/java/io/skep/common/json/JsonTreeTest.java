@@ -22,6 +22,9 @@ class JsonTreeTest {
     private static final String SAMPLE =
             "{\"Image\": \"bb\", \"Env\": [\"A=\\u00e9\\n\", null], \"HostConfig\": {\"Memory\": -1.5e3, \"Init\": true}}";
 
+    private static final String NO_VALUE = "expected a value or key, with text in double quotes and no comments";
+    private static final String NO_ESCAPE = "invalid escape sequence; write a backslash as \\\\";
+
     private static @Nullable Object read(String text) throws IOException {
         return JsonTree.read(text.getBytes(StandardCharsets.UTF_8));
     }
@@ -50,32 +53,39 @@ class JsonTreeTest {
         assertThat(read("\"\\ud83d\"")).isEqualTo("\ufffd");
         assertThat(read("\"\\ud83d\\n\\udc1d\"")).isEqualTo("\ufffd\n\ufffd");
         assertThat(read("\"\\ud83d\\u0041\"")).isEqualTo("\ufffdA");
+        assertThat(read("\"\\\\ud83d\\uDCFC\"")).isEqualTo("\\ud83d\ufffd");
         assertThat(JsonTree.read(new byte[] {'"', (byte) 0xfc, '"'})).isEqualTo("\ufffd");
     }
 
     @Test
     void reportsSyntaxErrors() {
         Map.ofEntries(
-                        Map.entry("", "invalid JSON at byte 0: expected a value"),
-                        Map.entry("nonsense", "invalid JSON at byte 1: expected a value"),
-                        Map.entry("{'a':1}", "invalid JSON at byte 1: expected a field name"),
-                        Map.entry("{\"a\" 1}", "invalid JSON at byte 5: expected ':'"),
-                        Map.entry("{\"a\":1,}", "invalid JSON at byte 7: expected a field name"),
-                        Map.entry("{\"a\":1", "invalid JSON at byte 6: expected ',' or '}'"),
-                        Map.entry("[1 2]", "invalid JSON at byte 3: expected ',' or ']'"),
-                        Map.entry("\"a\nb\"", "invalid JSON at byte 2: unterminated string"),
-                        Map.entry("\"\\x\"", "invalid JSON at byte 2: invalid escape sequence"),
-                        Map.entry("\"\\u12\"", "invalid JSON at byte 5: expected four hexadecimal digits"),
-                        Map.entry("-", "invalid JSON at byte 1: expected a digit"),
-                        Map.entry("1e99999999999", "invalid JSON at byte 13: exponent out of range"),
-                        Map.entry("01", "unexpected content after JSON"),
+                        Map.entry("", "invalid JSON at character 1: the document is incomplete"),
+                        Map.entry("nonsense", "invalid JSON at character 1: " + NO_VALUE),
+                        Map.entry("TRUE", "invalid JSON at character 1: " + NO_VALUE),
+                        Map.entry("{'a':1}", "invalid JSON at character 2: " + NO_VALUE),
+                        Map.entry("[\n1, // one\n2]", "invalid JSON at character 6: " + NO_VALUE),
+                        Map.entry("[1,]", "invalid JSON at character 4: " + NO_VALUE),
+                        Map.entry("{\"a\" 1}", "invalid JSON at character 6: expected ':' after the key"),
+                        Map.entry("{\"a\":1,}", "invalid JSON at character 8: expected a key in double quotes"),
+                        Map.entry("{\"a\":1", "invalid JSON at character 7: the document is incomplete"),
+                        Map.entry("{\"a\":1\n\"b\":2}", "invalid JSON at character 8: expected '}' or a comma"),
+                        Map.entry("[1 2]", "invalid JSON at character 4: expected ']' or a comma"),
+                        Map.entry("\"a\nb\"", "invalid JSON at character 1: unterminated string"),
+                        Map.entry("\"\\x\"", "invalid JSON at character 3: " + NO_ESCAPE),
+                        Map.entry("\"\\u12\"", "invalid JSON at character 3: " + NO_ESCAPE),
+                        Map.entry("-", "invalid JSON at character 1: " + NO_VALUE),
+                        Map.entry("01", "invalid JSON at character 1: " + NO_VALUE),
+                        Map.entry("1e99999999999", "invalid JSON at character 13: the number is too large"),
+                        Map.entry("0 1", "unexpected content after JSON"),
                         Map.entry("{} {}", "unexpected content after JSON"))
                 .forEach((text, message) -> assertThatThrownBy(() -> read(text))
                         .as(text)
                         .isInstanceOf(IOException.class)
                         .hasMessage(message));
         assertThatThrownBy(() -> read("[".repeat(1_000_000))).hasMessageContaining("nesting exceeds 64 levels");
-        assertThatThrownBy(() -> read("1".repeat(1_000_000))).hasMessageContaining("longer than 1000 characters");
+        assertThatThrownBy(() -> read("1".repeat(1001))).hasMessageContaining("the number is too large");
+        assertThatThrownBy(() -> read("1".repeat(1_000_000))).isInstanceOf(InvalidJsonException.class);
     }
 
     @Property(tries = 2000)

@@ -3,7 +3,7 @@ package io.skep.compose.sops;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.backup.file.age.AgePrivateKey;
-import io.skep.common.json.JsonParser;
+import io.skep.common.json.JsonTree;
 import io.skep.common.json.JsonView;
 import io.skep.common.text.TextDecoder;
 import io.skep.http.JsonText;
@@ -222,7 +222,7 @@ public final class SopsDecryptor {
             case String text -> typed(SopsCipher.type(text), cipher.next(text, path));
             case Boolean flag -> typed("bool", cipher.next(flag ? "True" : "False", path));
             case BigDecimal number -> {
-                if (Math.abs((long) number.scale()) > JsonParser.NUMBER_LENGTH_MAX) {
+                if (Math.abs((long) number.scale()) > JsonTree.NUMBER_LENGTH_MAX) {
                     throw SopsCipher.changed();
                 }
                 yield typed("float", cipher.next(number.stripTrailingZeros().toPlainString(), path));

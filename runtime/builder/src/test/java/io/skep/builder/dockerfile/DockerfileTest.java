@@ -10,6 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that parsing and error messages match BuildKit 0.25. */
 final class DockerfileTest {
@@ -36,6 +37,14 @@ final class DockerfileTest {
                 """))
                 .isEqualTo(new DockerfileCommand.Run(
                         new CommandLine(true, List.of("echo a   b c")), List.of(), List.of(), "default"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"[ 1 -eq 1 ]", "['a']", "[\"a\",]", "[\"a\"] b", "[\"c:\\d\"]"})
+    void invalidJsonIsShellForm(String line) {
+        assertThat(command("RUN " + line))
+                .isEqualTo(new DockerfileCommand.Run(
+                        new CommandLine(true, List.of(line)), List.of(), List.of(), "default"));
     }
 
     @Test

@@ -2,18 +2,25 @@ package io.skep.network.dns;
 
 import io.skep.common.network.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import org.xbill.DNS.ARecord;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.TextParseException;
+import org.xbill.DNS.Type;
 
 /**
  * Queries a container's embedded DNS server from inside its network namespace.
@@ -24,12 +31,8 @@ public final class DnsClient implements AutoCloseable {
     private static final InetSocketAddress SERVER = new InetSocketAddress(Subnet.address("127.0.0.11"), 53);
     private static final int TRIES = 2;
     private static final int TIMEOUT_MILLIS = 500;
-    private static final int HEADER_BYTES = 12;
-    private static final int RECORD_BYTES = 12;
-    private static final int TRUNCATED = 2;
 
     private final DatagramSocket socket;
-    private int number;
 
     public DnsClient(NetworkNamespace container) throws IOException {
         socket = container.run(DatagramSocket::new);
@@ -39,22 +42,29 @@ public final class DnsClient implements AutoCloseable {
     /**
      * Returns the IPv4 addresses of a name.
      *
-     * @return empty if the response is truncated
+     * @return empty if the response is truncated, or DNS cannot express the name
      * @throws SocketTimeoutException if the server does not respond
      */
     public Optional<Set<InetAddress>> addresses(String name) throws IOException {
+        Record asked;
+        try {
+            asked = Record.newRecord(Name.fromString(name, Name.root), Type.A, DClass.IN);
+        } catch (TextParseException _) {
+            return Optional.empty();
+        }
         for (int tried = 1; ; tried++) {
-            byte[] question = question(name, ++number);
+            Message query = Message.newQuery(asked);
+            byte[] question = query.toWire();
             socket.send(new DatagramPacket(question, question.length, SERVER));
             try {
                 while (true) {
                     DatagramPacket packet = new DatagramPacket(new byte[4096], 4096);
                     socket.receive(packet);
-                    byte[] answer = Arrays.copyOf(packet.getData(), packet.getLength());
-                    if (answer.length >= question.length && DnsQuestion.unsignedShort(answer, 0) == (number & 0xffff)) {
-                        return (answer[2] & TRUNCATED) != 0
+                    Message response = new Message(Arrays.copyOf(packet.getData(), packet.getLength()));
+                    if (response.getHeader().getID() == query.getHeader().getID()) {
+                        return response.getHeader().getFlag(Flags.TC)
                                 ? Optional.empty()
-                                : Optional.of(read(answer, question.length));
+                                : Optional.of(addresses(response));
                     }
                 }
             } catch (SocketTimeoutException e) {
@@ -65,31 +75,12 @@ public final class DnsClient implements AutoCloseable {
         }
     }
 
-    private static byte[] question(String name, int number) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.writeBytes(new byte[] {(byte) (number >> 8), (byte) number, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0});
-        for (String label : name.split("\\.", -1)) {
-            byte[] bytes = label.getBytes(StandardCharsets.ISO_8859_1);
-            out.write(bytes.length);
-            out.writeBytes(bytes);
-        }
-        out.writeBytes(new byte[] {0, 0, DnsQuestion.TYPE_A, 0, 1});
-        return out.toByteArray();
-    }
-
-    /** Parses the records after the question section. Each record's name must be a two-byte compression pointer. */
-    private static Set<InetAddress> read(byte[] answer, int from) throws IOException {
+    private static Set<InetAddress> addresses(Message response) {
         Set<InetAddress> addresses = new HashSet<>();
-        int at = from;
-        for (int i = 0;
-                i < DnsQuestion.unsignedShort(answer, HEADER_BYTES - 6) && at + RECORD_BYTES <= answer.length;
-                i++) {
-            int length = DnsQuestion.unsignedShort(answer, at + RECORD_BYTES - 2);
-            at += RECORD_BYTES;
-            if (length == 4 && at + length <= answer.length) {
-                addresses.add(InetAddress.getByAddress(Arrays.copyOfRange(answer, at, at + length)));
+        for (Record each : response.getSection(Section.ANSWER)) {
+            if (each instanceof ARecord address) {
+                addresses.add(address.getAddress());
             }
-            at += length;
         }
         return addresses;
     }

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.xbill.DNS.Rcode;
 
 /** Forwards a query to upstream DNS servers in order, until one responds. Thread-safe; each call blocks. */
 final class DnsForwarder {
@@ -57,12 +58,12 @@ final class DnsForwarder {
             }
             outcomes.accept(server, false);
         }
-        return question.emptyResponse(DnsQuestion.SERVER_FAILURE);
+        return question.emptyResponse(Rcode.SERVFAIL);
     }
 
     static boolean isError(byte[] answer) {
         int code = answer[3] & 0xf;
-        return code == DnsQuestion.SERVER_FAILURE || code == DnsQuestion.REFUSED;
+        return code == Rcode.SERVFAIL || code == Rcode.REFUSED;
     }
 
     /** Uses a random source port and query id. */

@@ -23,6 +23,8 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Type;
 
 /**
  * The embedded DNS server of a container, at 127.0.0.11. It resolves the containers on shared networks and forwards all
@@ -197,7 +199,7 @@ public final class EmbeddedDnsServer implements AutoCloseable {
         @Override
         public byte @Nullable [] resolveLocally(DnsQuestion question, boolean datagram) {
             return switch (question.type()) {
-                case DnsQuestion.TYPE_A, DnsQuestion.TYPE_AAAA, DnsQuestion.TYPE_MX -> {
+                case Type.A, Type.AAAA, Type.MX -> {
                     Optional<List<InetAddress>> found = names.addresses(question.name());
                     if (found.isPresent()) {
                         List<InetAddress> shuffled = new ArrayList<>(found.get());
@@ -207,17 +209,17 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                         shuffled.removeAll(preferred);
                         shuffled.addAll(0, preferred);
                         yield question.addressResponse(
-                                question.type() == DnsQuestion.TYPE_MX ? List.of() : shuffled, TTL_SECONDS, datagram);
+                                question.type() == Type.MX ? List.of() : shuffled, TTL_SECONDS, datagram);
                     }
                     Optional<InetAddress> proxy = names.proxyAddress(question.name());
-                    if (proxy.isPresent() && question.type() != DnsQuestion.TYPE_MX) {
+                    if (proxy.isPresent() && question.type() != Type.MX) {
                         yield question.addressResponse(List.of(proxy.get()), PROXY_TTL_SECONDS, datagram);
                     }
                     yield singleLabelsEndHere && question.name().indexOf('.') < 0 && !names.isCatchingUp()
-                            ? question.emptyResponse(DnsQuestion.NO_ERROR)
+                            ? question.emptyResponse(Rcode.NOERROR)
                             : null;
                 }
-                case DnsQuestion.TYPE_PTR ->
+                case Type.PTR ->
                     question.reverseLookupAddress()
                             .flatMap(names::name)
                             .map(name -> question.pointerResponse(name, TTL_SECONDS, datagram))
@@ -228,7 +230,7 @@ public final class EmbeddedDnsServer implements AutoCloseable {
 
         @Override
         public byte[] forward(DnsQuestion question, InetAddress client, boolean datagram) {
-            boolean ofAddress = question.type() == DnsQuestion.TYPE_A || question.type() == DnsQuestion.TYPE_AAAA;
+            boolean ofAddress = question.type() == Type.A || question.type() == Type.AAAA;
             if (!ofAddress || !names.isCatchingUp()) {
                 return askUpstreams(question, datagram);
             }
@@ -243,7 +245,7 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                 }
             } catch (InterruptedException _) {
                 Thread.currentThread().interrupt();
-                return question.emptyResponse(DnsQuestion.SERVER_FAILURE);
+                return question.emptyResponse(Rcode.SERVFAIL);
             }
             byte[] local = resolveLocally(question, datagram);
             return local != null ? local : upstream != null ? upstream : askUpstreams(question, datagram);

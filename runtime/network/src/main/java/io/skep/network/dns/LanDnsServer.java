@@ -26,6 +26,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Type;
 
 /**
  * The DNS server for hosts on the cluster's LAN. It resolves nodes and services under one domain and forwards all other
@@ -190,7 +192,7 @@ public final class LanDnsServer implements AutoCloseable {
             if (marker.isPresent()) {
                 return marker.get();
             }
-            if (question.type() == DnsQuestion.TYPE_PTR) {
+            if (question.type() == Type.PTR) {
                 return question.reverseLookupAddress()
                         .flatMap(directory::name)
                         .map(name -> question.pointerResponse(name + "." + domain, TTL_SECONDS, datagram))
@@ -201,26 +203,26 @@ public final class LanDnsServer implements AutoCloseable {
                 return resolveOutsideDomain(question, datagram);
             }
             Optional<List<InetAddress>> found = directory.addresses(
-                    name.get(), isBelowDomain(question.name()), question.type() == DnsQuestion.TYPE_AAAA ? 16 : 4);
+                    name.get(), isBelowDomain(question.name()), question.type() == Type.AAAA ? 16 : 4);
             if (found.isEmpty()) {
                 return null;
             }
-            boolean forAddress = question.type() == DnsQuestion.TYPE_A || question.type() == DnsQuestion.TYPE_AAAA;
+            boolean forAddress = question.type() == Type.A || question.type() == Type.AAAA;
             return forAddress && !found.get().isEmpty()
                     ? question.addressResponse(found.get(), TTL_SECONDS, datagram)
-                    : question.negativeResponse(DnsQuestion.NO_ERROR, domain, TTL_SECONDS);
+                    : question.negativeResponse(Rcode.NOERROR, domain, TTL_SECONDS);
         }
 
         /** Overrides only a name's addresses, including those in its HTTPS record; MX and TXT records stay public. */
         private byte @Nullable [] resolveOutsideDomain(DnsQuestion question, boolean datagram) {
             int type = question.type();
-            if (type != DnsQuestion.TYPE_A && type != DnsQuestion.TYPE_AAAA && type != DnsQuestion.TYPE_HTTPS) {
+            if (type != Type.A && type != Type.AAAA && type != Type.HTTPS) {
                 return null;
             }
             return directory
-                    .outsideAddresses(question.name(), type == DnsQuestion.TYPE_AAAA ? 16 : 4)
-                    .map(found -> question.addressResponse(
-                            type == DnsQuestion.TYPE_HTTPS ? List.of() : found, TTL_SECONDS, datagram))
+                    .outsideAddresses(question.name(), type == Type.AAAA ? 16 : 4)
+                    .map(found ->
+                            question.addressResponse(type == Type.HTTPS ? List.of() : found, TTL_SECONDS, datagram))
                     .orElse(null);
         }
 
@@ -229,17 +231,17 @@ public final class LanDnsServer implements AutoCloseable {
             List<InetAddress> all = upstreams.servers();
             if (all.contains(client) && isInFlight(question)) {
                 // A forwarding loop: the upstream server has sent the query back.
-                return question.emptyResponse(DnsQuestion.REFUSED);
+                return question.emptyResponse(Rcode.REFUSED);
             }
             List<DnsForwarder.Server> others = all.stream()
                     .map(each ->
                             new DnsForwarder.Server(new InetSocketAddress(each, port), NetworkNamespace.ofProcess()))
                     .toList();
             byte[] answer = forwardDeduplicated(question, others, datagram);
-            boolean negative = (answer[3] & 0xf) == DnsQuestion.NO_SUCH_NAME || others.isEmpty();
+            boolean negative = (answer[3] & 0xf) == Rcode.NXDOMAIN || others.isEmpty();
             // Use the short TTL: clients would cache the NXDOMAIN of public servers for hours.
             return negative && isBelowDomain(question.name())
-                    ? question.negativeResponse(DnsQuestion.NO_SUCH_NAME, domain, TTL_SECONDS)
+                    ? question.negativeResponse(Rcode.NXDOMAIN, domain, TTL_SECONDS)
                     : answer;
         }
     }
@@ -275,9 +277,9 @@ public final class LanDnsServer implements AutoCloseable {
             return answer;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return question.emptyResponse(DnsQuestion.SERVER_FAILURE);
+            return question.emptyResponse(Rcode.SERVFAIL);
         } catch (ExecutionException | TimeoutException e) {
-            return question.emptyResponse(DnsQuestion.SERVER_FAILURE);
+            return question.emptyResponse(Rcode.SERVFAIL);
         } finally {
             if (before == null) {
                 inFlight.remove(key, mine);

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import org.xbill.DNS.Type;
 
 /**
  * Tests an upstream DNS server with a query for a random name that cannot exist, so that no cache has the answer. The
@@ -41,7 +42,7 @@ final class UpstreamProbe {
     Result test(DnsForwarder.Server server) {
         String name = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()) + suffix;
         try {
-            byte[] answer = forwarder.queryUdp(server, DnsQuestion.of(name, DnsQuestion.TYPE_TXT));
+            byte[] answer = forwarder.queryUdp(server, DnsQuestion.of(name, Type.TXT));
             if (new String(answer, StandardCharsets.ISO_8859_1).contains(MARKER)) {
                 return Result.LOOP;
             }
@@ -53,7 +54,7 @@ final class UpstreamProbe {
 
     /** Returns the marker if the query is a probe of this cluster. */
     Optional<byte[]> response(DnsQuestion question) {
-        return question.type() == DnsQuestion.TYPE_TXT && question.name().endsWith(suffix)
+        return question.type() == Type.TXT && question.name().endsWith(suffix)
                 ? Optional.of(question.textResponse(MARKER))
                 : Optional.empty();
     }

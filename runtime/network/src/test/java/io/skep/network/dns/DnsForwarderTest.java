@@ -19,6 +19,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.xbill.DNS.Rcode;
 
 /** Forwarding over TCP, which clients use after a truncated response. */
 @Timeout(60)
@@ -61,7 +62,7 @@ final class DnsForwarderTest {
     @Test
     void skipsServersThatRefuseOrRespondWithAnotherId() throws IOException {
         List<DnsForwarder.Server> servers = List.of(
-                server(query -> query.emptyResponse(DnsQuestion.REFUSED)),
+                server(query -> query.emptyResponse(Rcode.REFUSED)),
                 server(query -> {
                     byte[] response = address(query, "192.0.2.1");
                     response[0] ^= 1;
@@ -74,15 +75,13 @@ final class DnsForwarderTest {
     @Test
     void unknownNameIsAFinalAnswer() throws IOException {
         List<DnsForwarder.Server> servers = List.of(
-                server(query -> query.emptyResponse(DnsQuestion.NO_SUCH_NAME)),
-                server(query -> address(query, "192.0.2.2")));
-        assertThat(new DnsForwarder().forward(servers, QUERY, false))
-                .isEqualTo(QUERY.emptyResponse(DnsQuestion.NO_SUCH_NAME));
+                server(query -> query.emptyResponse(Rcode.NXDOMAIN)), server(query -> address(query, "192.0.2.2")));
+        assertThat(new DnsForwarder().forward(servers, QUERY, false)).isEqualTo(QUERY.emptyResponse(Rcode.NXDOMAIN));
     }
 
     @Test
     void respondsWithServerFailureIfNoServerDoes() throws IOException {
         assertThat(new DnsForwarder().forward(List.of(server(_ -> new byte[3])), QUERY, false))
-                .isEqualTo(QUERY.emptyResponse(DnsQuestion.SERVER_FAILURE));
+                .isEqualTo(QUERY.emptyResponse(Rcode.SERVFAIL));
     }
 }

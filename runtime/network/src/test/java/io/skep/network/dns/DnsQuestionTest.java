@@ -7,6 +7,7 @@ import io.skep.property.Between;
 import io.skep.property.Length;
 import io.skep.property.Property;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -15,6 +16,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 @Tag("parser")
 final class DnsQuestionTest {
@@ -35,18 +40,18 @@ final class DnsQuestionTest {
 
     @Test
     void parsesQueryAndBuildsResponse() {
-        DnsQuestion question = parsed(message("Web.Hive", DnsQuestion.TYPE_A, 0));
+        DnsQuestion question = parsed(message("Web.Hive", Type.A, 0));
         assertThat(question.name()).isEqualTo("web.hive");
         byte[] answer =
                 question.addressResponse(List.of(Subnet.address("10.0.0.9"), Subnet.address("fd00::9")), 600, true);
         assertThat(Arrays.copyOf(answer, 12)).containsExactly(0x12, 0x34, 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0);
         assertThat(Arrays.copyOfRange(answer, answer.length - 6, answer.length)).containsExactly(0, 4, 10, 0, 0, 9);
-        assertThat(question.emptyResponse(DnsQuestion.SERVER_FAILURE)[3] & 0xf).isEqualTo(2);
+        assertThat(question.emptyResponse(Rcode.SERVFAIL)[3] & 0xf).isEqualTo(2);
     }
 
     @Test
     void truncatesOversizedUdpResponse() {
-        DnsQuestion question = parsed(message("many", DnsQuestion.TYPE_A, 0));
+        DnsQuestion question = parsed(message("many", Type.A, 0));
         List<InetAddress> addresses = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             addresses.add(Subnet.parse("10.0.0.0/24").at(i));
@@ -58,17 +63,40 @@ final class DnsQuestionTest {
     }
 
     @Test
+    void responsesAreValidMessages() throws IOException {
+        DnsQuestion question = parsed(message("Web.Hive", Type.PTR, 0));
+
+        Message negative = new Message(question.negativeResponse(Rcode.NXDOMAIN, "hive", 5));
+        assertThat(negative.getRcode()).isEqualTo(Rcode.NXDOMAIN);
+        assertThat(negative.getQuestion().getName()).hasToString("Web.Hive.");
+        assertThat(negative.getSection(Section.AUTHORITY).getFirst().rdataToString())
+                .isEqualTo("hive. hostmaster.hive. 1 5 5 5 5");
+        assertThat(answers(question.pointerResponse("a".repeat(70) + ".net", 5, true)))
+                .containsExactly("a".repeat(63) + ".net.");
+        assertThat(answers(question.pointerResponse("a..b", 5, true))).isEmpty();
+        assertThat(answers(DnsQuestion.of("web", Type.TXT).textResponse("word")))
+                .containsExactly("word");
+    }
+
+    private static List<String> answers(byte[] response) throws IOException {
+        return new Message(response)
+                .getSection(Section.ANSWER).stream()
+                        .map(each -> each.rdataToString())
+                        .toList();
+    }
+
+    @Test
     void parsesReverseLookupAddress() {
-        assertThat(parsed(message("9.0.0.10.in-addr.arpa", DnsQuestion.TYPE_PTR, 0))
-                        .reverseLookupAddress())
+        assertThat(parsed(message("0.10.in-addr.arpa", Type.PTR, 0)).reverseLookupAddress())
+                .isEmpty();
+        assertThat(parsed(message("9.0.0.10.in-addr.arpa", Type.PTR, 0)).reverseLookupAddress())
                 .contains(Subnet.address("10.0.0.9"));
-        assertThat(parsed(message("9." + "0.".repeat(29) + "d.f.ip6.arpa", DnsQuestion.TYPE_PTR, 0))
+        assertThat(parsed(message("9." + "0.".repeat(29) + "d.f.ip6.arpa", Type.PTR, 0))
                         .reverseLookupAddress())
                 .contains(Subnet.address("fd00::9"));
-        assertThat(parsed(message("999.0.0.10.in-addr.arpa", DnsQuestion.TYPE_PTR, 0))
-                        .reverseLookupAddress())
+        assertThat(parsed(message("999.0.0.10.in-addr.arpa", Type.PTR, 0)).reverseLookupAddress())
                 .isEqualTo(Optional.empty());
-        assertThat(parsed(message("x." + "0.".repeat(31) + "ip6.arpa", DnsQuestion.TYPE_PTR, 0))
+        assertThat(parsed(message("x." + "0.".repeat(31) + "ip6.arpa", Type.PTR, 0))
                         .reverseLookupAddress())
                 .isEmpty();
     }
@@ -79,7 +107,7 @@ final class DnsQuestionTest {
 
         // The same bytes as the additional section of a valid query.
         ByteArrayOutputStream extended = new ByteArrayOutputStream();
-        extended.writeBytes(message("9.0.0.10.in-addr.arpa", DnsQuestion.TYPE_PTR, 1));
+        extended.writeBytes(message("9.0.0.10.in-addr.arpa", Type.PTR, 1));
         extended.writeBytes(message);
         DnsQuestion query = parsed(extended.toByteArray());
         assertThat(query.reverseLookupAddress()).contains(Subnet.address("10.0.0.9"));
@@ -88,7 +116,7 @@ final class DnsQuestionTest {
 
     @Property
     void toleratesMalformedQuery(@Between(max = 60) int at, byte value, @Between(max = 60) int length) {
-        byte[] message = message("9.0.0.10.in-addr.arpa.of.somebody", DnsQuestion.TYPE_PTR, 1);
+        byte[] message = message("9.0.0.10.in-addr.arpa.of.somebody", Type.PTR, 1);
         message[Math.min(at, message.length - 1)] = value;
         DnsQuestion.parse(Arrays.copyOf(message, length)).ifPresent(question -> {
             assertThat(question.reverseLookupAddress()).isEmpty();
@@ -97,9 +125,9 @@ final class DnsQuestionTest {
     }
 
     private static void assertRefusalEchoes(DnsQuestion query, byte[] message) {
-        byte[] response = query.emptyResponse(DnsQuestion.REFUSED);
+        byte[] response = query.emptyResponse(Rcode.REFUSED);
         assertThat(response).startsWith(message[0], message[1]);
-        assertThat(response[3] & 0xf).isEqualTo(DnsQuestion.REFUSED);
+        assertThat(response[3] & 0xf).isEqualTo(Rcode.REFUSED);
         assertThat(Arrays.copyOfRange(response, 12, response.length))
                 .isNotEmpty()
                 .isEqualTo(Arrays.copyOfRange(message, 12, response.length));

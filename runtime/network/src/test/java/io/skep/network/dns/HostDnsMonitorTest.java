@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.xbill.DNS.Rcode;
 
 @Tag("privileged")
 @Timeout(60)
@@ -75,7 +76,7 @@ final class HostDnsMonitorTest {
         monitor.recordFailure();
         assertThat(after(120, List.of())).isEmpty();
         assertThat(after(120, SERVERS)).isEmpty();
-        responseCode = DnsQuestion.REFUSED;
+        responseCode = Rcode.REFUSED;
         try (DatagramSocket _ = serve()) {
             assertThat(after(120, SERVERS)).isEmpty();
         }
@@ -89,7 +90,7 @@ final class HostDnsMonitorTest {
                 monitor.recordFailure();
                 assertThat(after(5, SERVERS)).isEmpty();
             }
-            responseCode = DnsQuestion.SERVER_FAILURE;
+            responseCode = Rcode.SERVFAIL;
             monitor.recordFailure();
             assertThat(after(20, SERVERS)).isEmpty();
             assertThat(after(5, SERVERS)).contains("no longer resolve names");

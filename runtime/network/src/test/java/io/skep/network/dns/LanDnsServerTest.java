@@ -27,6 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Type;
 
 /** Tests the LAN DNS server on loopback addresses. */
 @Timeout(60)
@@ -113,12 +115,12 @@ final class LanDnsServerTest {
                     socket.receive(packet);
                     DnsQuestion question = DnsQuestion.parse(Arrays.copyOf(packet.getData(), packet.getLength()))
                             .orElseThrow();
-                    if (question.type() == DnsQuestion.TYPE_A) {
+                    if (question.type() == Type.A) {
                         asked.incrementAndGet();
                     }
                     byte[] answer = question.name().startsWith("www")
                             ? question.addressResponse(List.of(InetAddress.getByAddress(ELSEWHERE)), 3600, true)
-                            : question.emptyResponse(DnsQuestion.NO_SUCH_NAME);
+                            : question.emptyResponse(Rcode.NXDOMAIN);
                     socket.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
                 }
             } catch (IOException e) {
@@ -130,19 +132,19 @@ final class LanDnsServerTest {
 
     @Test
     void resolvesNodeWithAndWithoutDomain() throws IOException {
-        assertThat(ask("ant.home", DnsQuestion.TYPE_A)).endsWith(0, 5, 0, 4, 192, 168, 1, 11);
-        assertThat(ask("Ant", DnsQuestion.TYPE_A)).endsWith(192, 168, 1, 11);
-        byte[] six = ask("ant.home", DnsQuestion.TYPE_AAAA);
-        assertThat(code(six)).isEqualTo(DnsQuestion.NO_ERROR);
+        assertThat(ask("ant.home", Type.A)).endsWith(0, 5, 0, 4, 192, 168, 1, 11);
+        assertThat(ask("Ant", Type.A)).endsWith(192, 168, 1, 11);
+        byte[] six = ask("ant.home", Type.AAAA);
+        assertThat(code(six)).isEqualTo(Rcode.NOERROR);
         assertThat(six).as("says for how long that may be kept").endsWith(0, 0, 0, 5);
-        assertThat(new String(ask("11.1.168.192.in-addr.arpa", DnsQuestion.TYPE_PTR), StandardCharsets.ISO_8859_1))
+        assertThat(new String(ask("11.1.168.192.in-addr.arpa", Type.PTR), StandardCharsets.ISO_8859_1))
                 .endsWith("\3ant\4home\0");
     }
 
     @Test
     void servesSameResponseOverTcp() throws IOException {
         try (Socket client = new Socket(HERE, port)) {
-            byte[] question = question("ant.home", DnsQuestion.TYPE_A);
+            byte[] question = question("ant.home", Type.A);
             client.getOutputStream()
                     .write(ByteBuffer.allocate(question.length + 2)
                             .putShort((short) question.length)
@@ -158,10 +160,10 @@ final class LanDnsServerTest {
         AtomicInteger asked = new AtomicInteger();
         sources.configured = List.of(OUTSIDE);
         try (DatagramSocket _ = resolver(asked)) {
-            assertThat(ask("www.example.org", DnsQuestion.TYPE_A)).endsWith(ELSEWHERE);
-            assertThat(ask("www.home", DnsQuestion.TYPE_A)).endsWith(ELSEWHERE);
-            byte[] nothing = ask("new.home", DnsQuestion.TYPE_A);
-            assertThat(code(nothing)).isEqualTo(DnsQuestion.NO_SUCH_NAME);
+            assertThat(ask("www.example.org", Type.A)).endsWith(ELSEWHERE);
+            assertThat(ask("www.home", Type.A)).endsWith(ELSEWHERE);
+            byte[] nothing = ask("new.home", Type.A);
+            assertThat(code(nothing)).isEqualTo(Rcode.NXDOMAIN);
             assertThat(nothing).as("it may be there soon").endsWith(0, 0, 0, 5);
             assertThat(asked).hasValue(3);
         }
@@ -192,14 +194,14 @@ final class LanDnsServerTest {
     @Test
     void preventsForwardingLoops() throws IOException {
         sources.configured = List.of(HERE);
-        assertThat(code(ask("www.example.org", DnsQuestion.TYPE_A)))
+        assertThat(code(ask("www.example.org", Type.A)))
                 .as("the server itself is the only resolver")
-                .isEqualTo(DnsQuestion.SERVER_FAILURE);
+                .isEqualTo(Rcode.SERVFAIL);
 
         sources.configured = List.of(ROUTER);
         AtomicInteger passed = new AtomicInteger();
-        try (DatagramSocket _ = router(DnsQuestion.TYPE_A, passed)) {
-            assertThat(code(ask("www.example.org", DnsQuestion.TYPE_A))).isEqualTo(DnsQuestion.SERVER_FAILURE);
+        try (DatagramSocket _ = router(Type.A, passed)) {
+            assertThat(code(ask("www.example.org", Type.A))).isEqualTo(Rcode.SERVFAIL);
         }
         assertThat(passed).hasValue(1);
     }
@@ -207,14 +209,14 @@ final class LanDnsServerTest {
     @Test
     void bypassesARouterThatForwardsBackToIt() throws IOException {
         try (DatagramSocket _ = resolver(new AtomicInteger());
-                DatagramSocket _ = router(DnsQuestion.TYPE_TXT, new AtomicInteger())) {
+                DatagramSocket _ = router(Type.TXT, new AtomicInteger())) {
             sources.configured = List.of(OUTSIDE);
             assertThat(server.checkUpstreams()).isEmpty();
 
             sources.configured = List.of(ROUTER);
             assertThat(server.checkUpstreams()).isEmpty();
 
-            assertThat(ask("www.example.org", DnsQuestion.TYPE_A)).endsWith(ELSEWHERE);
+            assertThat(ask("www.example.org", Type.A)).endsWith(ELSEWHERE);
         }
     }
 
@@ -222,7 +224,7 @@ final class LanDnsServerTest {
     void releasesPortBeforeListenReturns() throws IOException {
         // Repeated, because a socket outlives its close only while a thread is still blocked on it.
         for (int i = 0; i < 200; i++) {
-            assertThat(ask("ant.home", DnsQuestion.TYPE_A)).endsWith(192, 168, 1, 11);
+            assertThat(ask("ant.home", Type.A)).endsWith(192, 168, 1, 11);
 
             server.listen(List.of());
 
@@ -245,7 +247,7 @@ final class LanDnsServerTest {
 
         server.listen(List.of(HERE));
 
-        assertThat(ask("ant.home", DnsQuestion.TYPE_A)).endsWith(192, 168, 1, 11);
+        assertThat(ask("ant.home", Type.A)).endsWith(192, 168, 1, 11);
     }
 
     @Test

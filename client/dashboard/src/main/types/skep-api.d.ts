@@ -23,7 +23,7 @@ declare namespace Api {
 
   type ErrorResponse = import('../../../target/openapi').components['schemas']['ErrorResponse'];
   type Finding = Item<Get<'status'>['Findings']>;
-  /** For an older manager, the dashboard derives these parts of the status and the usage itself. */
+  /** For a Docker Engine, the dashboard derives these parts of the status and the usage itself. */
   type Status = Pick<Get<'status'>, 'Findings'> & Partial<Get<'status'>>;
   type Usage = Pick<Get<'usage'>, 'Nodes'> & {
     Services: Omit<Item<Get<'usage'>['Services']>, 'Name' | 'Running'>[];

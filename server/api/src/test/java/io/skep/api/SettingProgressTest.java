@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.skep.api.InProcessNodes.Started;
 import io.skep.api.http.Reply;
@@ -17,10 +15,7 @@ import io.skep.control.model.Lookups;
 import io.skep.node.ClusterSetting;
 import io.skep.node.SettingChecks;
 import io.skep.node.SettingChecks.Progress;
-import io.skep.node.SwarmNode;
 import io.skep.wire.Cluster;
-import io.skep.wire.NodeAnswer;
-import io.skep.wire.NodeRequest;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -156,34 +151,12 @@ class SettingProgressTest {
     }
 
     @Test
-    void aNodeThatIsDownOrTooOldIsNotAwaited() throws Exception {
-        nodes.start(directory.resolve("old"), SettingProgressTest::respondNotFound)
-                .join(manager, token);
+    void aNodeThatIsDownIsNotAwaited() throws Exception {
         joinWorker().node().close();
         api = new Router();
         new SettingProgressEndpoints(manager.node(), Duration.ofDays(1)).addTo(api);
 
-        assertThat(reasons("access"))
-                .containsExactlyInAnyOrder("the node is down", "the node's version of Skep cannot confirm it");
-    }
-
-    /** Responds as Skep 0.3.0 does to a path that it lacks. */
-    private static void respondNotFound(
-            SwarmNode self, String callId, BlockingClientCall<NodeAnswer, NodeRequest> call) {
-        try {
-            call.write(NodeAnswer.newBuilder().setCallId(callId).build());
-            var _ = call.read();
-            call.write(NodeAnswer.newBuilder()
-                    .setStatus(404)
-                    .setData(ByteString.copyFromUtf8("{\"message\":\"page not found\"}"))
-                    .setEnd(true)
-                    .build());
-            while (call.read() != null) {
-                // Canceling earlier would drop the response.
-            }
-        } catch (StatusException | InterruptedException e) {
-            call.cancel("the call has ended", e);
-        }
+        assertThat(reasons("access")).containsExactly("the node is down");
     }
 
     private Started joinWorker() throws Exception {

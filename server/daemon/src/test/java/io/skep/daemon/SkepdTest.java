@@ -454,12 +454,12 @@ class SkepdTest {
         int port = freePort();
         ready(start(host(socket()), "--metrics-addr=127.0.0.1:" + port));
         assertThat(metrics(port))
-                .contains("engine_daemon_engine{commit=\"\",version=\"" + BuildVersion.CURRENT.version() + "\"} 1")
+                .contains("engine_daemon_engine_info{", "version=\"" + BuildVersion.CURRENT.version() + "\"} 1")
                 .doesNotContain("swarm_manager_nodes{");
 
         docker(socket(), "swarm", "init", "--listen-addr=127.0.0.1:" + freePort(), "--advertise-addr=127.0.0.1");
         assertThat(metrics(port))
-                .contains("swarm_manager_leader 1", "swarm_manager_quorum_members 1", "swarm_manager_services 0")
+                .contains("swarm_manager_leader 1", "swarm_manager_quorum_members 1", "swarm_manager_services_total 0")
                 .containsPattern("swarm_manager_nodes\\{state=\"\\w+\"} 1")
                 .containsPattern("swarm_manager_state_version [1-9]");
     }

@@ -89,7 +89,7 @@ final class LoginRenderer {
                 .forEach(token -> tokens.put(id(token), token.getUser()));
         draft.map("login-sessions.map", sessions);
         draft.map("login-tokens.map", tokens);
-        String url = logins.getDashboardOrigin() + (logins.getAppInQuery() ? "/login.html?app=" : "/login.html#app=");
+        String url = logins.getDashboardOrigin() + "/login.html?app=";
         draft.map("login-page.map", logins.getDashboardOrigin().isEmpty() ? Map.of() : Map.of("url", url));
     }
 

@@ -375,11 +375,7 @@ class LoginRendererTest {
     void aCodeWorksOnlyInTimeAtItsNameAndInItsBrowser() throws Exception {
         String browser = "-b__Host-skep-state=mine";
         assertThat(curl("a", "/x?y", browser, "-HAccept: text/html"))
-                .contains("location: https://skep.home/login.html#app=a.apps.home:" + state() + ":/x?y");
-        config.getLoginsBuilder().setAppInQuery(true);
-        apply();
-        assertThat(curl("a", "/x?y", browser, "-HAccept: text/html"))
-                .contains("/login.html?app=a.apps.home:")
+                .contains("location: https://skep.home/login.html?app=a.apps.home:" + state() + ":/x?y")
                 .doesNotContain("#");
         String valid = code("a1", now + 300);
         assertThat(curl("a", valid + "%2Fx%3Fy%3D%2520", browser))

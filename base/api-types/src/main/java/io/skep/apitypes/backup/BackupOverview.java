@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param intervalSeconds the time between backups: 10 seconds to 31 days, or 0 for no schedule
  * @param offsetSeconds a time of day at which one starts, counted from midnight UTC
  * @param checkIntervalSeconds the time between checks: up to 366 days, or 0 for none
- * @param drillIntervalSeconds how often each app is started from its backup, or 0 for never; absent before Skep 0.6
+ * @param drillIntervalSeconds how often each app is started from its backup, or 0 for never
  * @param keepLast the number of latest backups to keep: 1 to 10,000
  * @param keepDaily the number of days for which one backup each is kept: up to 10,000
  * @param keepWeekly the same for weeks
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param rehearsal true if the cluster is the rehearsal of a restore
  * @param nextRun when the next scheduled run is due
  * @param steps the steps of a complete run
- * @param mounts the mounts of all services; absent only before Skep 0.3
- * @param apps what the repository has of each app; absent without a repository, and before Skep 0.6
+ * @param mounts the mounts of all services
+ * @param apps what the repository has of each app; absent without a repository
  * @param warnings about unprotected mounts, and the repository's location
  */
 public record BackupOverview(

@@ -13,9 +13,9 @@ public final class ClusterRoutes {
      * Waits until a setting is in effect on every Skep node, for up to 30 seconds. Call it after a request that changes
      * {@code access}, {@code address}, {@code keys}, {@code proxy} or {@code registry}.
      *
-     * <p>It does not wait for a node that is down, has failed to apply the setting, or runs a Skep before 0.4.0. Docker
-     * Engines are not listed, and for {@code address} only managers are. For {@code proxy}, it also waits until
-     * certificates from the private CA or a secret are issued and served.
+     * <p>It does not wait for a node that is down or has failed to apply the setting. Docker Engines are not listed,
+     * and for {@code address} only managers are. For {@code proxy}, it also waits until certificates from the private
+     * CA or a secret are issued and served.
      *
      * <p>The commands that change these settings call it, and print each reason as a warning on standard error. Their
      * exit code is still 0, because the change is stored and the nodes apply it when they can.

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param url the link, which works once
  * @param rootUrl the page with the root certificate, if the dashboard's certificate is from the private CA
  * @param rootFingerprint the SHA-256 fingerprint of that root
- * @param sessionMax as in the request; a release before 0.6.0 ignores it there, and omits it here
+ * @param sessionMax as in the request
  */
 public record InvitationLink(
         String id,

@@ -25,8 +25,8 @@ public final class LogRoutes {
 
     /**
      * Returns the last 2,000 lines of the daemon's log, at most 1 MiB and unmasked. All nodes serve it, for {@code skep
-     * doctor --bundle}. The status is 503 if the node is down, runs Docker Engine or a Skep before 0.3.0, or logs
-     * neither to the journal nor to a file.
+     * doctor --bundle}. The status is 503 if the node is down, runs Docker Engine, or logs neither to the journal nor
+     * to a file.
      */
     public static final ApiRoute<DaemonLogQuery, None, None> DAEMON_LOG = ApiRoute.of("GET", "/skep/daemon-log")
             .withQuery(DaemonLogQuery.class)

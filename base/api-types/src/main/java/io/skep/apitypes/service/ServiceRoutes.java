@@ -30,7 +30,7 @@ public final class ServiceRoutes {
 
     /**
      * Starts, stops, takes down or removes several services, or none if one is refused. The leader finishes a stop
-     * without the client. Since 0.6.0, on all managers.
+     * without the client.
      */
     public static final ApiRoute<None, ServiceChange, ServiceChange.Order> CHANGE = ApiRoute.of(
                     "POST", "/skep/service-changes")

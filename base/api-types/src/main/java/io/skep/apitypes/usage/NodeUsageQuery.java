@@ -5,7 +5,7 @@ package io.skep.apitypes.usage;
  *
  * @param kind the kind of series
  * @param name selects one series
- * @param stack selects the series of a stack; nodes before Skep 0.5 ignore it
+ * @param stack selects the series of a stack
  * @param start the Unix time of the first step
  * @param step the length of a step in seconds
  * @param steps their number

@@ -2,7 +2,6 @@ package io.skep.cli.dashboard;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.user.UserInviteCommand;
 import io.skep.dashboard.DashboardServer;
 import io.skep.dashboard.command.CommandInterpreter;
 import java.io.IOException;
@@ -53,7 +52,6 @@ public final class DashboardCommand implements Callable<Integer> {
         return new CommandLine(new DashboardCommand(terminal, keyboard, interpreter))
                 .addSubcommand(new DashboardUpCommand(terminal))
                 .addSubcommand(new DashboardDownCommand(terminal))
-                .addSubcommand(UserInviteCommand.forDashboard(terminal))
                 .addSubcommand(new DashboardListCommand(terminal))
                 .addSubcommand(new DashboardRevokeCommand(terminal));
     }

@@ -83,10 +83,6 @@ final class DashboardUpCommand implements Callable<Integer> {
         }
         DashboardStatus status = daemon.api()
                 .call(DashboardRoutes.ENABLE.at().withBody(new DashboardSettings(name, isPublic, publicLogin)));
-        if (publicLogin && !status.isPublic() && !status.publicLogin()) {
-            throw new IOException("the dashboard is up for LAN clients only, because this manager does not support"
-                    + " --public-login; upgrade Skep on the managers");
-        }
         daemon.awaitApplied("proxy");
         terminal.out()
                 .println("The dashboard's address is " + status.url() + ", for "
@@ -132,8 +128,7 @@ final class DashboardUpCommand implements Callable<Integer> {
 
     /** A script gets only the warning. */
     private void announceRename(DashboardStatus before) throws IOException {
-        // Managers before 0.5.0 report only the URL.
-        String current = before.name().isEmpty() ? before.url().replaceAll("^https://|:[0-9]+$", "") : before.name();
+        String current = before.name();
         List<String> users = before.logins().stream()
                 .map(DashboardStatus.Login::user)
                 .distinct()

@@ -88,7 +88,6 @@ public final class ConditionFindings {
             String text =
                     NodeCondition.text(JsonFields.printable(UserErrorText.clean(condition.message())), condition.fix());
             String type = JsonFields.printable(condition.type());
-            // Unlike the code, the type comes from older daemons too.
             FindingCode code = FindingCode.ofCondition(type);
             String subject = type.equals(NodeCondition.Type.RUNTIME_UNAVAILABLE.id()) && node.isEmpty()
                     ? CONTAINERD

@@ -45,8 +45,8 @@ public final class DevicesCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         JsonView devices = daemon.api().get("/nodes/" + ApiRequest.encode(node)).at("Devices");
         if (devices.value() == null) {
-            throw new IOException("node " + node
-                    + " reports no devices: that needs Skep 0.2.0 with a container engine, and Skep managers");
+            throw new IOException(
+                    "node " + node + " reports no devices: that needs Skep with a container engine, and Skep managers");
         }
         if (format.isJson()) {
             terminal.printJson(JsonFields.object(

@@ -51,7 +51,7 @@ final class FailureLogs {
         return "  | " + LogText.printable(line, false);
     }
 
-    /** Returns the response for a service or task as the manager sent it. An older manager has none. */
+    /** Returns the response for a service or task as the manager sent it. */
     static JsonView fetch(Explanation explanation, ApiClient api) throws IOException {
         return explanation.kind().equals("node") || explanation.kind().equals("route")
                 ? JsonView.EMPTY

@@ -46,13 +46,11 @@ final class CredentialOptions {
         return role != null && !asksToInherit();
     }
 
-    boolean asksToInherit() {
+    private boolean asksToInherit() {
         return RoleChoice.INHERIT.equalsIgnoreCase(role);
     }
 
-    /** @param alwaysInherits false for the commands of 0.4.0 */
-    RoleChoice choose(UserDirectory users, String user, boolean forFile, boolean alwaysInherits) throws IOException {
-        users.checkName(name);
+    RoleChoice choose(UserDirectory users, String user, boolean forFile) throws IOException {
         boolean asked = asksToInherit();
         boolean hasDetails = !stacks.isEmpty() || !allowed.isEmpty();
         if (asked && hasDetails) {
@@ -68,9 +66,6 @@ final class CredentialOptions {
                     .map(existing -> RoleChoice.viewer(existing, given))
                     .orElseGet(() -> RoleChoice.of(given));
         }
-        if (asked || alwaysInherits) {
-            users.requireSupport("inheriting a role");
-        }
         UserSummary known = users.find(user).orElse(null);
         if (known == null) {
             if (asked) {
@@ -80,6 +75,6 @@ final class CredentialOptions {
             return RoleChoice.of(given);
         }
         Consent implied = CommandContext.hasTerminal() ? Consent.TERMINAL : Consent.SCRIPT;
-        return RoleChoice.inherited(known, forFile, asked || alwaysInherits ? Consent.GIVEN : implied);
+        return RoleChoice.inherited(known, forFile, asked || !forFile ? Consent.GIVEN : implied);
     }
 }

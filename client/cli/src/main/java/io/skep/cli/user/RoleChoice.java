@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 /**
  * The role of a new credential.
  *
- * <p>It is the user's. In 0.4.0, a command without {@code --role} made a viewer of all stacks. Those commands therefore
- * warn when they inherit more, and in a script they inherit no role that includes that viewer's.
+ * <p>It is the user's. Scripts may rely on {@code skep user add} without {@code --role} to make a viewer of all stacks.
+ * So that command warns when it inherits more, and in a script it inherits no role that includes that viewer's.
  *
  * @param roles one, unless a file inherits several access rules
  * @param warning empty if the caller gets what they expect
@@ -26,11 +26,11 @@ record RoleChoice(List<RoleGrant> roles, String warning) {
 
     /** How far the caller has agreed to the user's role. */
     enum Consent {
-        /** By {@code --role inherit}, or by a command that has always inherited. */
+        /** By {@code --role inherit}, or for an invitation. */
         GIVEN,
-        /** A command of 0.4.0, whose warning somebody reads. */
+        /** For a file, with a warning that somebody reads. */
         TERMINAL,
-        /** A command of 0.4.0 without a terminal. */
+        /** For a file, without a terminal. */
         SCRIPT
     }
 
@@ -76,8 +76,7 @@ record RoleChoice(List<RoleGrant> roles, String warning) {
             return new RoleChoice(
                     List.of(user.defaultRole()),
                     name + " was " + describe(roles) + ", but without a terminal the default role is viewer"
-                            + (forFile ? ", for all files of the user" : "")
-                            + "; to keep a user's role, use --role inherit");
+                            + ", for all files of the user; to keep a user's role, use --role inherit");
         }
         return new RoleChoice(
                 roles,

@@ -4,7 +4,6 @@ import io.skep.apitypes.access.AccessRoutes;
 import io.skep.apitypes.access.AccessSettings;
 import io.skep.apitypes.access.RoleGrant;
 import io.skep.apitypes.address.AddressRoutes;
-import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.user.NewUser;
 import io.skep.apitypes.user.UserRoutes;
 import io.skep.certs.CredentialException;
@@ -44,7 +43,6 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 final class UserAddCommand implements Callable<Integer> {
     private static final int PORT_MAX = 65_535;
-    private static final int KEEP_RULES_LEVEL = 7;
 
     private final CommandContext terminal;
 
@@ -101,7 +99,7 @@ final class UserAddCommand implements Callable<Integer> {
         }
         AccessSettings access = daemon.api().call(AccessRoutes.LIST.at());
         UserDirectory users = UserDirectory.read(daemon);
-        RoleChoice choice = chooseRole(users);
+        RoleChoice choice = credential.choose(users, user, true);
         RoleGrant role = choice.first();
         CertificateDirectory directory = authority.openFor(terminal, daemon.clusterName());
         List<CertificateDirectory.Entry> certificates = directory.list();
@@ -151,20 +149,6 @@ final class UserAddCommand implements Callable<Integer> {
         }
         users.reportCreated(terminal, daemon, user, choice);
         return CommandLine.ExitCode.OK;
-    }
-
-    private RoleChoice chooseRole(UserDirectory users) throws IOException {
-        RoleChoice choice = credential.choose(users, user, true, false);
-        // A command of 0.4.0 must not fail in the middle of an upgrade.
-        if (keepsRules(choice)
-                && !credential.asksToInherit()
-                && daemon.api().call(ClusterRoutes.FEATURES.at()).level() < KEEP_RULES_LEVEL) {
-            return new RoleChoice(
-                    List.of(RoleGrant.forStacks(user, RoleChoice.VIEWER, List.of())),
-                    "the files of " + user + " are now viewers of all stacks: they can inherit "
-                            + RoleChoice.describe(choice.roles()) + " only once all managers are upgraded");
-        }
-        return choice;
     }
 
     /** Returns whether the file inherits something other than one plain rule. */

@@ -23,7 +23,7 @@ public final class UserCommand implements Runnable {
     public static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new UserCommand())
                 .addSubcommand(new UserAddCommand(terminal))
-                .addSubcommand(new UserInviteCommand(terminal, false))
+                .addSubcommand(new UserInviteCommand(terminal))
                 .addSubcommand(new UserImportCommand(terminal))
                 .addSubcommand(new UserTokenCommand(terminal))
                 .addSubcommand(new UserListCommand(terminal))

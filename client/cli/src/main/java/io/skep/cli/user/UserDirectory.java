@@ -9,23 +9,21 @@ import io.skep.common.network.UserNames;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** The cluster's users at one moment, and the warnings about them. */
 public final class UserDirectory {
-    /** Null if the manager is too old to list them. */
-    private final @Nullable List<UserSummary> users;
+    private final List<UserSummary> users;
 
-    private UserDirectory(@Nullable List<UserSummary> users) {
+    private UserDirectory(List<UserSummary> users) {
         this.users = users;
     }
 
     public static UserDirectory read(DaemonClient daemon) throws IOException {
-        return new UserDirectory(daemon.api().find(UserRoutes.PEOPLE.at()));
+        return new UserDirectory(daemon.api().call(UserRoutes.PEOPLE.at()));
     }
 
     List<UserSummary> all() {
-        return users == null ? List.of() : users;
+        return users;
     }
 
     List<String> names() {
@@ -36,22 +34,8 @@ public final class UserDirectory {
         return all().stream().filter(user -> user.name().equals(name)).findAny();
     }
 
-    void requireSupport(String feature) throws IOException {
-        if (users == null) {
-            throw new IOException(feature + " needs Skep 0.5.0 on the managers; upgrade them first");
-        }
-    }
-
-    /** An older manager would ignore a credential's name. */
-    void checkName(String name) throws IOException {
-        if (!name.isEmpty()) {
-            requireSupport("--name");
-        }
-    }
-
     /** Returns the ID of a user's credential, given its name or ID. */
     String credentialId(String user, String credential) throws IOException {
-        requireSupport("a credential's name");
         List<String> ids = find(user)
                 .orElseThrow(() -> new IOException(UserNames.unknown(user, names()) + "; see \"skep user ls\""))
                 .credentials()
@@ -71,13 +55,11 @@ public final class UserDirectory {
 
     /** Warns of the names in a route's login that no user has. */
     public void warnOfUnknownLogins(CommandContext terminal, List<String> login) {
-        if (users != null) {
-            UserNames.loginWarnings(login, names()).forEach(warning -> warn(terminal, warning));
-        }
+        UserNames.loginWarnings(login, names()).forEach(warning -> warn(terminal, warning));
     }
 
     void warnIfNew(CommandContext terminal, String user) {
-        if (users != null && find(user).isEmpty()) {
+        if (find(user).isEmpty()) {
             warn(
                     terminal,
                     UserNames.unknown(user, names()) + ", so this created a new user; to undo it: skep user rm "

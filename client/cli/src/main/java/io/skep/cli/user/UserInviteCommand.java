@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep user invite}, and its older name {@code skep dashboard invite}: creates an invitation. */
+/** {@code skep user invite}: creates an invitation. */
 @Command(
         name = "invite",
         description = "Print a one-time link and QR code with which a user creates a passkey.",
@@ -34,7 +34,6 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 public final class UserInviteCommand implements Callable<Integer> {
     private final CommandContext terminal;
-    private final boolean isAlias;
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -70,18 +69,8 @@ public final class UserInviteCommand implements Callable<Integer> {
             description = "Time until the user must log in again even while using apps, up to 365d (default: no limit)")
     private @Nullable Duration sessionMax;
 
-    UserInviteCommand(CommandContext terminal, boolean isAlias) {
+    UserInviteCommand(CommandContext terminal) {
         this.terminal = terminal;
-        this.isAlias = isAlias;
-    }
-
-    public static CommandLine forDashboard(CommandContext terminal) {
-        CommandLine alias = new CommandLine(new UserInviteCommand(terminal, true));
-        alias.getCommandSpec()
-                .usageMessage()
-                .description("Invite a user; the older name of \"skep user invite\".")
-                .footer("skep dashboard invite anna --role viewer");
-        return alias;
     }
 
     /**
@@ -101,7 +90,7 @@ public final class UserInviteCommand implements Callable<Integer> {
                     + ", but --invite makes an administrator; to keep that role, use \"skep user invite " + user
                     + "\"");
         }
-        UserInviteCommand command = new UserInviteCommand(terminal, false);
+        UserInviteCommand command = new UserInviteCommand(terminal);
         command.daemon = daemon;
         command.user = user;
         command.credential = CredentialOptions.withRole(RoleChoice.ADMIN);
@@ -111,10 +100,10 @@ public final class UserInviteCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         UserDirectory users = UserDirectory.read(daemon);
-        RoleChoice choice = credential.choose(users, user, false, !isAlias);
+        RoleChoice choice = credential.choose(users, user, false);
         RoleGrant role = choice.first();
         UserSummary known = users.find(user).orElse(null);
-        if (!isAlias && known != null) {
+        if (known != null) {
             requireSameRole(known, role);
         }
         InvitationRequest request = new InvitationRequest(
@@ -128,10 +117,6 @@ public final class UserInviteCommand implements Callable<Integer> {
                 credential.name());
         JsonView json = daemon.api().json(DashboardRoutes.INVITE.at().withBody(request));
         InvitationLink invitation = DashboardRoutes.INVITE.response().read(json);
-        if (sessionMax != null && invitation.sessionMax() == null) {
-            // Nobody gets the link, so the invitation expires unused.
-            throw new IOException("this manager is too old for --session-max; upgrade Skep on the managers");
-        }
         if (format.isJson()) {
             terminal.printJson(json);
         } else {

@@ -62,7 +62,6 @@ final class UserRoleCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         UserAddCommand.checkUserName(user);
         UserDirectory users = UserDirectory.read(daemon);
-        users.requireSupport("skep user role");
         RoleGrant granted = new RoleGrant(user, role, stacks, List.of(), List.of(), allowed);
         Optional<String> widening = users.find(user).flatMap(known -> RoleChoice.widening(known, granted));
         if (widening.isPresent() && !new WideningPrompt(terminal, yes.isConfirmed()).accepts(List.of(widening.get()))) {

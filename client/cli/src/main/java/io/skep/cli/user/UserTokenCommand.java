@@ -45,7 +45,6 @@ final class UserTokenCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         UserDirectory users = UserDirectory.read(daemon);
-        users.checkName(name);
         JsonView json = daemon.api().json(UserRoutes.ADD_TOKEN.at(user).withBody(new IssuedToken.Request(host, name)));
         daemon.awaitApplied("access");
         if (format.isJson()) {

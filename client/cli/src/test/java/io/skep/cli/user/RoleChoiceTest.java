@@ -33,13 +33,11 @@ class RoleChoiceTest {
             admin            | TERMINAL | admin            | true
             admin            | GIVEN    | admin            | false
             """)
-    void anOlderCommandNeverSilentlyGivesMoreThanAViewer(String has, Consent consent, String gets, boolean warns)
+    void aFileNeverSilentlyGivesMoreThanAViewer(String has, Consent consent, String gets, boolean warns)
             throws IOException {
-        for (boolean forFile : List.of(false, true)) {
-            RoleChoice choice = RoleChoice.inherited(user(List.of(role(has)), List.of()), forFile, consent);
-            assertThat(choice.roles()).containsExactly(role(gets));
-            assertThat(!choice.warning().isEmpty()).isEqualTo(warns);
-        }
+        RoleChoice choice = RoleChoice.inherited(user(List.of(role(has)), List.of()), true, consent);
+        assertThat(choice.roles()).containsExactly(role(gets));
+        assertThat(!choice.warning().isEmpty()).isEqualTo(warns);
     }
 
     @ParameterizedTest
@@ -75,7 +73,6 @@ class RoleChoiceTest {
         List<RoleGrant> rules = List.of(role("viewer of shop"), role("operator of blog"));
         UserSummary ben = user(List.of(rules.getFirst(), rules.getLast(), role("admin")), rules);
         assertThat(RoleChoice.inherited(ben, true, Consent.GIVEN).roles()).isEqualTo(rules);
-        assertThat(RoleChoice.inherited(ben, false, Consent.TERMINAL).roles()).containsExactly(ben.defaultRole());
         assertThatThrownBy(() -> RoleChoice.inherited(ben, false, Consent.GIVEN))
                 .hasMessageContaining("skep user role ben");
     }

@@ -1,5 +1,5 @@
 // The entry point of the login page. With an app's request in the query, the fragment is the app's, and stays in the browser.
-// Otherwise the fragment is an invitation, the route to return to, or an app's request from a proxy before 0.5.0.
+// Otherwise the fragment is an invitation, or the route to return to.
 
 import { ApiError, login } from './lib/api.js';
 import { byId, h, render } from './lib/dom.js';
@@ -7,8 +7,7 @@ import { capitalize, errorMessage } from './lib/format.js';
 import { createPasskey, logInWithPasskey, readInvitation } from './lib/passkeys.js';
 import { breakable, code, notice } from './ui/components.js';
 
-const app = /^[?#]app=([\w.-]+):(\w+):(.*)/.exec(location.search.startsWith('?app=') ? location.search : location.hash);
-const appFragment = app?.[0].startsWith('?') ? location.hash : '';
+const app = /^\?app=([\w.-]+):(\w+):(.*)/.exec(location.search);
 const token = app ? '' : /^#invitation=(.+)/.exec(location.hash)?.[1] ?? '';
 // The proxy sends a client here that may log in, but not use the dashboard.
 const onlyApps = location.search === '?apps';
@@ -58,7 +57,7 @@ async function resume() {
   update({ self: app || onlyApps || self?.Guest ? self : undefined, invitation: undefined });
   if (self && app) {
     try {
-      location.replace((await login('app', { Host: app[1], State: app[2], Path: app[3] })).URL + appFragment);
+      location.replace((await login('app', { Host: app[1], State: app[2], Path: app[3] })).URL + location.hash);
     } catch (error) {
       if (!(error instanceof ApiError && error.status === 403)) {
         throw error;

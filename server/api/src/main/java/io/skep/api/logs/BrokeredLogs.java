@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the logs of Docker Engines and older Skep nodes through the log broker. That protocol covers only existing
- * tasks, and neither filters nor sorts, so the manager does both, and keeps the newest {@value #BYTES_MAX} bytes.
+ * Reads the logs of Docker Engines through the log broker. That protocol covers only existing tasks, and neither
+ * filters nor sorts, so the manager does both, and keeps the newest {@value #BYTES_MAX} bytes.
  */
 final class BrokeredLogs implements StoredLines, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BrokeredLogs.class);
@@ -115,7 +115,7 @@ final class BrokeredLogs implements StoredLines, AutoCloseable {
         ClusterState state = cluster.localState();
         Set<String> selected = new HashSet<>();
         for (Node node : state.nodes().values()) {
-            if (NodeLogStream.isSupportedBy(node)) {
+            if (NodeCapabilities.isSkep(node)) {
                 continue;
             }
             for (Task task : state.tasksOfNode(node.getId())) {
@@ -172,9 +172,8 @@ final class BrokeredLogs implements StoredLines, AutoCloseable {
         }
         if (query.hasSince() || query.getTextsCount() > 0) {
             String name = access.nameOf(node);
-            warnings.accept((name.isEmpty() ? "a node" : "node " + name) + " runs "
-                    + (NodeCapabilities.isSkep(node) ? "an older Skep" : "Docker Engine")
-                    + ", which keeps no logs of removed tasks");
+            warnings.accept((name.isEmpty() ? "a node" : "node " + name)
+                    + " runs Docker Engine, which keeps no logs of removed tasks");
         }
         LogSubscriptionOptions.Builder options = options();
         if (query.hasTail() && query.getTextsCount() == 0 && !query.hasUntil()) {
@@ -213,7 +212,7 @@ final class BrokeredLogs implements StoredLines, AutoCloseable {
         while (storedBytes > BYTES_MAX) {
             storedBytes -= stored.remove().line().text().size() + LINE_OVERHEAD_BYTES;
             warnings.accept("only the newest " + (BYTES_MAX >> 20)
-                    + " MiB from Docker Engine and older nodes are shown; narrow the search by time or text");
+                    + " MiB from Docker Engines are shown; narrow the search by time or text");
         }
     }
 

@@ -3,6 +3,7 @@ package io.skep.api.logs;
 import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.ApiException;
 import io.skep.common.Times;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.engine.log.LogFilter;
 import io.skep.engine.record.LogFrame;
@@ -84,7 +85,7 @@ final class ClusterLogSearch implements AutoCloseable {
 
     private List<Node> nodes() {
         return cluster.lastKnownState().nodes().values().stream()
-                .filter(NodeLogStream::isSupportedBy)
+                .filter(NodeCapabilities::isSkep)
                 .filter(node -> query.getNodeId().isEmpty() || query.getNodeId().equals(node.getId()))
                 .toList();
     }

@@ -5,6 +5,7 @@ import io.skep.api.backend.ParallelCalls;
 import io.skep.apitypes.log.CrashLoopFailures;
 import io.skep.apitypes.log.LogCalls;
 import io.skep.common.Times;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.project.Project;
 import io.skep.control.status.explain.ProjectHealth;
@@ -109,7 +110,7 @@ final class CrashLoopReport {
     private Map<TaskRun, Node> runs(Task failed) throws InterruptedException {
         LogSeries series = BrokeredLogs.seriesOf(failed);
         List<Node> nodes = cluster.localState().nodes().values().stream()
-                .filter(node -> NodeLogStream.isSupportedBy(node) && access.allows(series, node))
+                .filter(node -> NodeCapabilities.isSkep(node) && access.allows(series, node))
                 .toList();
         var answers = ParallelCalls.each(
                 nodes,

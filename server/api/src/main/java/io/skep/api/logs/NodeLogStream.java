@@ -4,7 +4,6 @@ import io.skep.api.backend.NodeRequests;
 import io.skep.apitypes.log.LogCalls;
 import io.skep.common.Times;
 import io.skep.control.model.CommandException;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;
@@ -41,10 +40,6 @@ final class NodeLogStream implements StoredLines, AutoCloseable {
     NodeLogStream(Node node, Consumer<String> warnings) {
         this.node = node;
         this.warnings = warnings;
-    }
-
-    static boolean isSupportedBy(Node node) {
-        return NodeCapabilities.isSkep(node);
     }
 
     /** Sends the query, and waits until the node has listed its series. */

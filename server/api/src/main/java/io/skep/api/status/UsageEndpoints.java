@@ -161,10 +161,7 @@ public final class UsageEndpoints {
         if (Nodes.isDown(node)) {
             return "is down";
         }
-        if (!NodeCapabilities.isSkep(node)) {
-            return "runs Docker Engine, which reports no usage";
-        }
-        return null;
+        return NodeCapabilities.isSkep(node) ? null : "runs Docker Engine, which reports no usage";
     }
 
     private static UsageReport.Node describeNode(NodeResult result) {

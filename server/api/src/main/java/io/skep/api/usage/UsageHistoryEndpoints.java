@@ -133,7 +133,7 @@ public final class UsageHistoryEndpoints {
                 warnings.add((node == null ? "a node" : "node " + DisplayFormat.name(node)) + " " + problem);
             }
         }
-        return report(totals.toBlock(), query.stack(), warnings);
+        return report(totals.toBlock(), warnings);
     }
 
     private static int rangeSeconds(String text) {
@@ -159,15 +159,12 @@ public final class UsageHistoryEndpoints {
         return "";
     }
 
-    private static UsageHistoryReport report(UsageBlock block, String stack, List<String> problems) {
+    private static UsageHistoryReport report(UsageBlock block, List<String> problems) {
         Set<String> warnings = new TreeSet<>(problems);
         if (block.getTruncated()) {
             warnings.add("only " + UsageGrid.SUBJECTS_MAX + " series are included; select one by its name");
         }
         List<UsageSeries> sorted = block.getSeriesList().stream()
-                // Older nodes send the series of all stacks.
-                .filter(series ->
-                        stack.isEmpty() || series.getSubject().getStack().equals(stack))
                 .sorted(Comparator.comparing(series -> series.getSubject().getName()))
                 .toList();
         return new UsageHistoryReport(

@@ -257,7 +257,6 @@ class StatusEndpointsTest {
         assertThat(get("/skep/usage"))
                 .contains(
                         "'down','Error':'is down'",
-                        "'older','Error':'runs an older Skep version",
                         "'winbox','Error':'runs Docker Engine",
                         "'silent49','Error':'is not responding'");
     }

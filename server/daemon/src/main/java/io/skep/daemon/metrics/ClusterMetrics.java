@@ -98,8 +98,6 @@ final class ClusterMetrics {
     private void writeCounts() {
         out.gauge("swarm_manager_services_total", "Services")
                 .add(state.services().size());
-        out.gauge("swarm_manager_services", "Deprecated: use swarm_manager_services_total")
-                .add(state.services().size());
         out.gauge("swarm_manager_networks_total", "Networks")
                 .add(state.networks().size());
         out.gauge("swarm_manager_secrets_total", "Secrets").add(state.secrets().size());
@@ -108,13 +106,10 @@ final class ClusterMetrics {
         writeStates(count(
                 NodeStatus.State.class,
                 state.nodes().values().stream().map(node -> node.getStatus().getState())));
-        Map<TaskState, Integer> tasks = count(
-                TaskState.class,
-                state.tasks().values().stream().map(task -> task.getStatus().getState()));
         out.gauge("swarm_manager_tasks_total", "Tasks by state");
-        writeStates(tasks);
-        out.gauge("swarm_manager_tasks", "Deprecated: use swarm_manager_tasks_total");
-        writeStates(tasks);
+        writeStates(count(
+                TaskState.class,
+                state.tasks().values().stream().map(task -> task.getStatus().getState())));
     }
 
     /** Counts the occurrences of each state, including states with a count of zero. */

@@ -62,8 +62,6 @@ final class NodeMetrics {
                                 .and("os_version", HostPlatform.osRelease("VERSION_ID", ""))
                                 .and("version", info.version()),
                         1);
-        out.gauge("engine_daemon_engine", "Deprecated: use engine_daemon_engine_info")
-                .add(MetricLabels.of("commit", info.commit()).and("version", info.version()), 1);
         out.gauge("engine_daemon_engine_cpus_cpus", "CPUs of the host").add(host.cpus());
         out.gauge("engine_daemon_engine_memory_bytes", "Memory of the host").add((double) host.memoryBytes());
         out.gauge("engine_daemon_events_subscribers_total", "Open event streams")

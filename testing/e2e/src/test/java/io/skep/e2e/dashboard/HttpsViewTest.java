@@ -61,7 +61,7 @@ class HttpsViewTest {
                     .expect()
                     .strip();
             String invitation =
-                    manager.skep("dashboard", "invite", "anna", "--role=admin").expect();
+                    manager.skep("user", "invite", "anna", "--role=admin").expect();
             String page = "http://skep.home/.well-known/skep/ca";
             assertThat(invitation).contains(page + "\n", fingerprint.substring(fingerprint.indexOf('=') + 1));
             browser.open(page);

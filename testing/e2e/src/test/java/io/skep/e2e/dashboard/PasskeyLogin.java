@@ -66,8 +66,8 @@ public final class PasskeyLogin {
 
     /** Returns the link of a new invitation. */
     static String invite(LabHost manager, String... arguments) {
-        String[] command = Stream.concat(Stream.of("dashboard", "invite"), Stream.of(arguments))
-                .toArray(String[]::new);
+        String[] command =
+                Stream.concat(Stream.of("user", "invite"), Stream.of(arguments)).toArray(String[]::new);
         return manager.skep(command).expect().lines().findFirst().orElseThrow();
     }
 

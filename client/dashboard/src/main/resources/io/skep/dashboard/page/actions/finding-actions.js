@@ -28,10 +28,10 @@ function permission({ ObjectType, ID }) {
 const words = ({ Code, Name }) => (Name ? `${Code} ${shellQuote(Name)}` : Code);
 
 /**
- * @param {Api.Finding} finding has no code before 0.5
+ * @param {Api.Finding} finding
  * @returns {Action | false}
  */
-export const acknowledge = (finding) => Boolean(finding.Code) && !['unknown', 'quorum_lost', 'manager_catching_up'].includes(finding.Code) && {
+export const acknowledge = (finding) => !['unknown', 'quorum_lost', 'manager_catching_up'].includes(finding.Code) && {
   label: 'Acknowledge',
   subject: words(finding),
   permission: permission(finding),

@@ -12,8 +12,8 @@ const UNREACHABLE = isHosted ? 'The cluster is unreachable. Check your connectio
 
 /** @typedef {Record<string, string | number | boolean | object | undefined>} Parameters */
 
-/** Docker Engine and Skep before 0.5 send no code. */
-const CODES_OF_OLDER_PEERS = /** @type {const} */ ([['page not found', 'unknown_route'], ['update out of sequence', 'version_conflict']]);
+/** Docker Engine sends no code. */
+const CODES_OF_DOCKER = /** @type {const} */ ([['page not found', 'unknown_route'], ['update out of sequence', 'version_conflict']]);
 
 export class ApiError extends Error {
   /**
@@ -24,12 +24,12 @@ export class ApiError extends Error {
   constructor(status, message, code) {
     super(message);
     this.status = status;
-    this.code = code ?? CODES_OF_OLDER_PEERS.find(([text]) => message.includes(text))?.[1];
+    this.code = code ?? CODES_OF_DOCKER.find(([text]) => message.includes(text))?.[1];
   }
 }
 
 /**
- * Returns whether a request failed because the manager is a Docker Engine or an older version of Skep.
+ * Returns whether a request failed because the manager lacks the route, as a Docker Engine does.
  * @param {unknown} error
  */
 export const isUnsupported = (error) => error instanceof ApiError && error.code === 'unknown_route';

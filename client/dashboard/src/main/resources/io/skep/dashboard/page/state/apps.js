@@ -14,7 +14,7 @@ import { isJob, stackOf } from './model.js';
  * @property {string} name
  * @property {boolean} isStack
  * @property {Api.Service[]} services
- * @property {AppSummary} [summary] absent on an older manager, and if the user sees only some of the services
+ * @property {AppSummary} [summary] absent on a Docker Engine, and if the user sees only some of the services
  */
 
 const SERVICE_PREFIX = 'service:';

@@ -11,12 +11,10 @@ import { stateStatus } from './states.js';
 const DERIVED = { Code: 'unknown', Details: [], Hints: [] };
 
 /**
- * Derives the most important findings for a manager without /skep/status.
- * @returns {Promise<Api.Status>}
+ * Derives the most important findings for a Docker Engine.
+ * @returns {Api.Status}
  */
-async function deriveStatus() {
-  const conditions = await get('skep/conditions').then((response) => response.Conditions ?? [], () => []);
-  const ownNodeId = conditions.length > 0 ? (await get('info')).Swarm.NodeID : '';
+function deriveStatus() {
   const nodes = [...cluster.nodes.values()];
   /** @type {Api.Finding[]} */
   const findings = [];
@@ -29,10 +27,6 @@ async function deriveStatus() {
       const Details = [serviceError(service)];
       findings.push({ ...DERIVED, Severity: tone, Kind: 'service', ObjectType: 'service', ID: service.ID, Name: service.Spec.Name, Message: label, Details });
     }
-  }
-  for (const { Node, Message, Fix } of conditions) {
-    const ID = nodes.find((node) => nodeName(node.ID) === Node)?.ID ?? ownNodeId;
-    findings.push({ ...DERIVED, Severity: 'warning', Kind: 'condition', ObjectType: 'node', ID, Name: nodeName(ID), Message, Details: Fix?.split('\n') });
   }
   return { Findings: findings };
 }
@@ -48,9 +42,8 @@ export const severityTone = (severity) => (severity === 'critical' ? 'critical' 
 /** @param {string} id of a node, service or volume */
 export const findingsAbout = (id) => clusterStatus().data?.Findings.filter((finding) => finding.ID === id) ?? [];
 
-/** @param {Api.Finding} finding has no code before 0.5 */
-const runsButFails = ({ Code, Kind, Message }) =>
-  (Code ? Code === 'service_unreachable' || Code === 'service_crash_loop' : Kind === 'service' && Message.includes(', but '));
+/** @param {Api.Finding} finding */
+const runsButFails = ({ Code }) => Code === 'service_unreachable' || Code === 'service_crash_loop';
 
 /** @type {WeakMap<object, Map<string, import('./states.js').ServiceState>>} by the response that has them */
 const serviceStates = new WeakMap();
@@ -65,7 +58,7 @@ function stateOf({ Spec }) {
 }
 
 /**
- * Returns a service's state. Before release 0.6, only the findings tell that one whose tasks all run is unreachable or keeps failing.
+ * Returns a service's state. Without one, as for a user who sees only a part of the app, the tasks and findings decide.
  * @param {Api.Service} service
  * @returns {ReturnType<typeof serviceStatus>}
  */

@@ -127,7 +127,7 @@ export const notFound = (kind, parent) => [
  */
 export function whenLoaded({ data, error }, show) {
   if (error) {
-    return notice('warning', isUnsupported(error) ? 'This needs a manager with a newer version of Skep.' : capitalize(errorMessage(error)));
+    return notice('warning', isUnsupported(error) ? 'This needs a manager that runs Skep, in this version or a newer one.' : capitalize(errorMessage(error)));
   }
   return data === undefined ? h('p', { class: 'empty', 'aria-busy': 'true' }, 'Loading …') : show(data);
 }

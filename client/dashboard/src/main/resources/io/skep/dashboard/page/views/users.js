@@ -1,6 +1,6 @@
 // The people who have access, and their credentials.
 
-import { call, get, isUnsupported, post } from '../lib/api.js';
+import { call, get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { shellQuote } from '../lib/format.js';
 import { poll } from '../lib/query.js';
@@ -216,34 +216,10 @@ const userCards = (people) => [
   })),
 ];
 
-/**
- * A manager with 0.4.0 lists only credentials.
- * @param {Credential[]} credentials
- */
-const credentialCards = (credentials) => [
-  credentials.map(invitationCard),
-  card('', table({
-    label: 'Users',
-    rows: [...Map.groupBy(credentials, ({ User }) => User)],
-    key: ([user]) => user,
-    whenEmpty: 'No users yet.',
-    columns: [
-      { title: 'User', cell: ([user]) => user },
-      { title: 'Credentials', cell: ([, own]) => h('div', {}, own.map(describe)) },
-      { title: 'Actions', style: 'buttons', cell: ([user, own]) => actionButtons([revoke(user, own)]) },
-    ],
-  })),
-];
-
-function userList() {
-  const people = poll('skep/people');
-  return isUnsupported(people.error) ? whenLoaded(poll('skep/users'), credentialCards) : whenLoaded(people, userCards);
-}
-
 export default function usersPage() {
   const isAdmin = currentUser().data?.Role === 'admin';
   return [
     pageHeader({ title: 'Users', actions: isAdmin && actionBar([invite(poll('skep/people').data ?? [])]) }),
-    whenLoaded(currentUser(), () => (isAdmin ? userList() : card('', empty('Only administrators see the users.')))),
+    whenLoaded(currentUser(), () => (isAdmin ? whenLoaded(poll('skep/people'), userCards) : card('', empty('Only administrators see the users.')))),
   ];
 }

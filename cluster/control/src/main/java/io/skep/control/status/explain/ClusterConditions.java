@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 
 /**
  * Collects node conditions on a manager: those that Skep nodes report, and those derived from the cluster state for
- * Docker Engines and older Skep nodes, which report none.
+ * Docker Engines, which report none.
  */
 public final class ClusterConditions {
     /** Conditions that break the routing mesh on a node, whether or not it runs a task of the service. */

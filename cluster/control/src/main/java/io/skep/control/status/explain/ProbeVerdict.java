@@ -30,9 +30,7 @@ import org.jspecify.annotations.Nullable;
  *     application that only receives webhooks
  */
 record ProbeVerdict(BackendFailure failure, String limit, boolean harmless) {
-    private static final Comparator<BackendFailure> ORDER = Comparator.comparing(
-                    (BackendFailure each) -> each.getSource() == Source.TRAFFIC)
-            .thenComparing(ProbeVerdict::isHarmless)
+    private static final Comparator<BackendFailure> ORDER = Comparator.comparing(ProbeVerdict::isHarmless)
             .thenComparingInt(BackendFailure::getDoubtValue)
             .thenComparing(BackendFailure::getMaybeStarting)
             .thenComparingInt(BackendFailure::getKindValue)
@@ -61,22 +59,11 @@ record ProbeVerdict(BackendFailure failure, String limit, boolean harmless) {
         Set<String> proxies = proxies(state, ring);
         Map<String, Set<String>> expected = new TreeMap<>();
         RouteProbes.of(state, service).keySet().forEach(route -> expected.put(route, proxies));
-        boolean routed = !expected.isEmpty();
         for (DeclaredPort port : ring.ports(state, service)) {
             expected.computeIfAbsent("port " + port.getTargetPort(), _ -> new TreeSet<>())
                     .add(port.getNodeId());
         }
-        ProbeVerdict verdict = of(reports, expected);
-        return verdict != null || !routed
-                ? verdict
-                : reports.stream()
-                        .filter(each -> each.getSource() == Source.TRAFFIC)
-                        .min(ORDER)
-                        .map(each -> new ProbeVerdict(
-                                each,
-                                proxies.isEmpty() ? "" : "only a node with an earlier release reports that",
-                                false))
-                        .orElse(null);
+        return of(reports, expected);
     }
 
     /** Returns the IDs of the nodes through whose proxies all routes are being probed. */
@@ -128,7 +115,7 @@ record ProbeVerdict(BackendFailure failure, String limit, boolean harmless) {
         return switch (failure.getSource()) {
             case ROUTE -> failure.getRoute();
             case PORT -> "port " + failure.getPort();
-            case TRAFFIC, LISTENER, CLIENTS, UNRECOGNIZED -> "";
+            case UNSPECIFIED, LISTENER, CLIENTS, UNRECOGNIZED -> "";
         };
     }
 

@@ -138,9 +138,7 @@ final class ProxyFaults {
     List<Integer> failingPorts(Task task) {
         return Stream.concat(
                         Stream.of(failingPort(task)),
-                        verdict == null
-                                        || verdict.isPartial()
-                                        || verdict.failure().getSource() == Source.TRAFFIC
+                        verdict == null || verdict.isPartial()
                                 ? Stream.empty()
                                 : rules.stream().map(ProxyRule::getPort))
                 .toList();

@@ -6,10 +6,10 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.RejectionGroup;
 import io.skep.apitypes.status.Explanation;
 import io.skep.common.TaskErrors;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.ProtoTimes;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.EndpointSpec;
 import io.skep.wire.GlobalService;
@@ -310,9 +310,9 @@ class ExplainerTest {
                 .anyMatch(hint -> hint.contains("its command could not be run"))
                 .doesNotContain("redeploy the service");
 
-        Node.Builder upgraded = cluster.node(cluster.tasks(_ -> true).getFirst().getNodeId()).toBuilder();
-        upgraded.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT);
-        cluster.change(transaction -> transaction.put(Kind.NODE, upgraded.build()));
+        Node.Builder skep = cluster.node(cluster.tasks(_ -> true).getFirst().getNodeId()).toBuilder();
+        skep.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "0.7.0");
+        cluster.change(transaction -> transaction.put(Kind.NODE, skep.build()));
         assertThat(hintsAfter(137, "").getFirst()).contains("saw no lack of memory");
     }
 

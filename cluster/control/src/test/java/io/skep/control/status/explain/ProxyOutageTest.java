@@ -75,6 +75,7 @@ class ProxyOutageTest {
                 .addConstraints("node.id==oak");
         cluster.create(service);
         cluster.runUntilIdle();
+        runProxies();
     }
 
     private Task task() {
@@ -102,15 +103,20 @@ class ProxyOutageTest {
     }
 
     private void proxySees(BackendFailure.Kind kind, boolean maybeStarting) {
-        cluster.node(
-                "elm",
-                node -> node.getDescriptionBuilder()
-                        .clearBackendFailures()
-                        .addBackendFailuresBuilder()
-                        .setServiceId("web-id")
-                        .setKind(kind)
-                        .setStatus(503)
-                        .setMaybeStarting(maybeStarting));
+        for (String name : List.of("oak", "elm")) {
+            cluster.node(
+                    name,
+                    node -> node.getDescriptionBuilder()
+                            .clearBackendFailures()
+                            .addBackendFailuresBuilder()
+                            .setSource(Source.ROUTE)
+                            .setServiceId("web-id")
+                            .setRoute("web.example.org")
+                            .setViaNodeId(name)
+                            .setKind(kind)
+                            .setStatus(503)
+                            .setMaybeStarting(maybeStarting));
+        }
     }
 
     private List<Finding> findings() {
@@ -192,6 +198,7 @@ class ProxyOutageTest {
         proxySees(BackendFailure.Kind.TLS, false);
         assertThat(onlyCause()).contains("expects TLS on port 80/tcp");
 
+        cluster.node("oak", node -> node.getDescriptionBuilder().clearBackendFailures());
         cluster.setNodeState("elm", NodeStatus.State.DOWN);
         assertThat(findings()).isEmpty();
     }
@@ -228,7 +235,7 @@ class ProxyOutageTest {
         proxySees(BackendFailure.Kind.NO_RESPONSE, false);
         assertThat(findings()).hasSize(1);
 
-        upgradeNodes();
+        cluster.node("oak", node -> node.getDescriptionBuilder().clearBackendFailures());
         probeFails("elm", "oak", Doubt.NONE);
         Cluster.Builder withBackups = Objects.requireNonNull(cluster.state().cluster()).toBuilder();
         withBackups.getBackupsBuilder().getSettingsBuilder().setDowntimeLimitSeconds(60);
@@ -258,16 +265,15 @@ class ProxyOutageTest {
         assertThat(findings()).hasSize(1);
     }
 
-    private void upgradeNodes() {
+    private void runProxies() {
         Map.of("oak", "10.0.0.1", "elm", "10.0.0.2")
                 .forEach((name, address) -> cluster.node(name, node -> {
                     node.getStatusBuilder().setAddr(address);
                     node.getDescriptionBuilder()
                             .setFeatureLevel(FeatureLevel.CURRENT)
                             .getEngineBuilder()
-                            .putLabels(SkepLabel.VERSION.key(), "0.5.0");
+                            .putLabels(SkepLabel.VERSION.key(), "0.7.0");
                 }));
-        cluster.advance(STARTED);
     }
 
     private void probeFails(String reporter, String via, Doubt doubt) {
@@ -290,12 +296,7 @@ class ProxyOutageTest {
 
     @Test
     void onlyACertainFailureThroughAllProxiesIsCritical() {
-        upgradeNodes();
-        proxySees(BackendFailure.Kind.ERROR_STATUS, false);
-        assertThat(findings())
-                .as("inferred by 0.4.0")
-                .extracting(Finding::severity)
-                .containsExactly(Severity.WARNING);
+        cluster.advance(STARTED);
         probeFails("elm", "oak", Doubt.NONE);
         assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
         probeFails("oak", "elm", Doubt.NEVER_PASSED);
@@ -320,7 +321,7 @@ class ProxyOutageTest {
 
     @Test
     void aStartPageThatHasAlwaysFailedWith500IsOnlyANotice() {
-        upgradeNodes();
+        cluster.advance(STARTED);
         probeGets("elm", "oak", 500, Doubt.NEVER_PASSED);
         probeGets("oak", "elm", 500, Doubt.NEVER_PASSED);
         assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.NOTICE);
@@ -341,7 +342,7 @@ class ProxyOutageTest {
 
     @Test
     void aRejectionIsCriticalOnceClientsGetItToo() {
-        upgradeNodes();
+        cluster.advance(STARTED);
         probeGets("elm", "oak", 403, Doubt.ONLY_PROBES);
         probeGets("oak", "elm", 403, Doubt.ONLY_PROBES);
         assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
@@ -361,7 +362,7 @@ class ProxyOutageTest {
 
     @Test
     void aRouteAnswersOnlyOnceItsTaskHasPassedAProbe() {
-        upgradeNodes();
+        cluster.advance(STARTED);
         assertThat(signal().seen()).isEqualTo(AppState.STARTING);
         cluster.advance(Duration.ofMinutes(5));
         cluster.node("elm", node -> node.getDescriptionBuilder().addProbedTasks("an earlier task"));
@@ -401,7 +402,7 @@ class ProxyOutageTest {
                         .addPortsBuilder()
                         .setPublishedPort(9090)
                         .setTargetPort(90));
-        upgradeNodes();
+        cluster.advance(STARTED);
         ProbeRing ring = ProbeRing.of(cluster.state());
         label("/health");
         assertThat(RouteProbes.of(cluster.state(), cluster.service("web-id")).values())
@@ -464,6 +465,8 @@ class ProxyOutageTest {
 
     @Test
     void aDockerTaskThatGossipLacksIsUnreachable() {
+        cluster.node(
+                "oak", node -> node.getDescriptionBuilder().clearFeatureLevel().clearEngine());
         GossipAnnouncements gossip = new GossipAnnouncements();
         assertThat(sampleGossip(gossip, 8, true) + sampleGossip(gossip, 1, false))
                 .isZero();
@@ -475,7 +478,7 @@ class ProxyOutageTest {
         assertThat(sampleGossip(nextLeader, 3, false)).isOne();
         assertThat(findings()).isEmpty();
 
-        cluster.node("oak", node -> ControlFixtures.runningSkep(node));
+        runProxies();
         assertThat(sampleGossip(nextLeader, 20, true)).isZero();
     }
 

@@ -5,7 +5,6 @@ import io.skep.cli.address.AddressCommand;
 import io.skep.cli.app.AppCommand;
 import io.skep.cli.backup.BackupCommand;
 import io.skep.cli.backup.RecoverCommand;
-import io.skep.cli.backup.RestoreCommand;
 import io.skep.cli.certs.CertsCommand;
 import io.skep.cli.cluster.ClusterCommand;
 import io.skep.cli.command.CommandContext;
@@ -173,7 +172,6 @@ public final class Main implements Runnable {
         all.put("ps", () -> new CommandLine(new PsCommand(terminal)));
         all.put("recover", () -> new CommandLine(new RecoverCommand(raw)).setCaseInsensitiveEnumValuesAllowed(true));
         all.put("registry", () -> RegistryCommand.commandLine(terminal));
-        all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));
         all.put("secret", () -> SecretCommand.commandLine(terminal));
         all.put("status", () -> StatusCommand.commandLine(terminal));
         all.put("start", () -> LifecycleCommand.start(terminal));

@@ -29,7 +29,7 @@ class CliReferenceTest {
             over ssh reject them. After `doctor` (without `--bundle`), `daemon config` and `certs client`, `--host` is that command's own option, and so is `-c` after
             `stack deploy`, `stack diff` and `stack config`.
 
-            Listings and reports take `--format json`, with the same exit codes as for text. `backup restore`, `node rebalance` and `rotate` take it
+            Listings and reports take `--format json`, with the same exit codes as for text. `recover`, `node rebalance` and `rotate` take it
             with `--dry-run`.
 
             These spellings also work, but the help does not list them:
@@ -38,7 +38,6 @@ class CliReferenceTest {
             |---|---|
             | `skep config explain` | `skep daemon config` |
             | `skep rebalance` | `skep node rebalance` |
-            | `skep restore` | `skep backup restore` |
             | `skep job ls --json`, `skep volume ls --json` | `--format json` |
 
             `CliReferenceTest` generates this page from the commands' help texts.

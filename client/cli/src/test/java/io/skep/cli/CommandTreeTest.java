@@ -44,7 +44,6 @@ class CommandTreeTest {
             "backup accept",
             "backup cancel",
             "backup sheet",
-            "recover",
             "certs init",
             "certs server",
             "certs client",
@@ -271,12 +270,11 @@ class CommandTreeTest {
 
     @Test
     void formerSpellingsAreHiddenAndRunTheSameCommand() {
-        Map.of("restore", "backup restore", "rebalance", "node rebalance", "config explain", "daemon config")
-                .forEach((former, current) -> {
-                    CommandSpec command = parse(arguments(former));
-                    assertThat(command.usageMessage().hidden()).isTrue();
-                    assertThat(command.userObject())
-                            .hasSameClassAs(parse(arguments(current)).userObject());
-                });
+        Map.of("rebalance", "node rebalance", "config explain", "daemon config").forEach((former, current) -> {
+            CommandSpec command = parse(arguments(former));
+            assertThat(command.usageMessage().hidden()).isTrue();
+            assertThat(command.userObject())
+                    .hasSameClassAs(parse(arguments(current)).userObject());
+        });
     }
 }

@@ -117,7 +117,7 @@ class JsonOutputTest {
     void unsupportedFormatsAreUsageErrors() {
         for (String command : List.of(
                 "node rebalance --format json",
-                "backup restore a --format json",
+                "recover --format json",
                 "secret rotate a b --format json",
                 "volume inspect a --format text",
                 "volume ls --format xml")) {

@@ -1,5 +1,6 @@
 package io.skep.apitypes.backup;
 
+import io.skep.apitypes.json.OmitEmpty;
 import java.util.List;
 
 /**
@@ -14,8 +15,12 @@ public record RestoredParts(List<String> restored, List<String> warnings) {
      *
      * @param repository the repository; required
      * @param images as the backup of the cluster state lists them
+     * @param rehearsal whether to write nothing to the repository, not even a lock
      */
-    public record ImageRequest(RepositoryAccess repository, List<Image> images) {}
+    public record ImageRequest(
+            RepositoryAccess repository,
+            List<Image> images,
+            @OmitEmpty boolean rehearsal) {}
 
     /**
      * An image in the repository.

@@ -18,6 +18,9 @@ public record RestoredState(
         boolean deploymentsPaused,
         List<String> changes,
         List<String> warnings) {
+    /** No node meets it at first. It holds back the services whose storage or address is the real cluster's too. */
+    public static final String REHEARSAL_CONSTRAINT = "node.labels.rehearsal.external==allowed";
+
     /**
      * The options of a restore.
      *

@@ -1,10 +1,14 @@
 package io.skep.cli.backup;
 
+import io.skep.apitypes.backup.RestoredState;
 import io.skep.backup.file.StateBackup;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
+import io.skep.http.ApiStatusException;
+import io.skep.http.PollLoop;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
@@ -12,19 +16,26 @@ import io.skep.wire.ProjectBackup;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Restores the apps of lost nodes in a restored cluster, and waits until they answer. A second run continues the first.
  */
 final class AppRecovery {
+    private static final Duration POLL_PERIOD = Duration.ofSeconds(1);
+
+    /** A worker that runs hears of the new manager within seconds. */
+    private static final Duration RECONNECT_TIME = Duration.ofSeconds(30);
+
     private final ApiClient api;
     private final CommandContext terminal;
     private final RecoveryPlan plan;
@@ -32,6 +43,11 @@ final class AppRecovery {
     private final @Nullable Instant at;
     /** Why apps are not restored, by name. */
     private final Map<String, String> failures = new TreeMap<>();
+
+    /** The keys of the projects that a node has been asked to restore. */
+    private final Set<String> attempted = new HashSet<>();
+
+    private final Set<String> restoredProjects = new HashSet<>();
 
     AppRecovery(
             ApiClient api, CommandContext terminal, RecoveryPlan plan, ExistingData existing, @Nullable Instant at) {
@@ -42,74 +58,149 @@ final class AppRecovery {
         this.at = at;
     }
 
-    void run(Duration timeout) throws IOException, InterruptedException {
+    void run(RecoveryRequest.Timeouts timeouts) throws IOException, InterruptedException {
         String self = api.get("/info").text("Swarm", "NodeID");
-        AppAnswers.awaitReady(api, self, timeout);
-        Node lost = plan.lostNode();
-        Map<String, String> replacements = lost == null ? Map.of() : Map.of(lost.getId(), self);
+        AppAnswers.awaitReady(api, self, timeouts.apps());
+        awaitSurvivors();
+        Map<String, String> replacements = plan.replacements(self);
+        LostNodeRestore stacks = new LostNodeRestore(
+                api, terminal, replacements, LostNodeRestore.Scope.ofRestore(api, plan), existing, at);
 
-        // Before anything is written, because apps may share data.
-        ProjectRecovery projects = new ProjectRecovery(api, terminal, at, failures);
-        projects.prepare(lostProjects(replacements), existing);
+        long start = System.nanoTime();
+        Set<String> joined;
+        Set<String> awaited;
+        do {
+            joined = nodeIds("ready");
+            awaited = restoreOnJoined(stacks, replacements);
+        } while (!awaited.isEmpty()
+                && awaitJoin(joined, awaited, timeouts.nodes().minusNanos(System.nanoTime() - start)));
         try {
-            new LostNodeRestore(api, terminal, replacements, null, at)
-                    .forRecovery(plan::includes, existing)
-                    .run(Duration.ZERO);
+            stacks.finish();
         } catch (ApiExchange.UnreachableException e) {
             throw e;
         } catch (IOException e) {
             failures.put("volumes", String.valueOf(e.getMessage()));
         }
 
-        Set<String> restoredProjects = projects.run();
-
         if (failures.isEmpty()) {
             List<String> unsaved = plan.unsaved();
+            Set<String> heldBack = heldBack();
             failures.putAll(new AppAnswers(
                             api,
-                            plan::includes,
-                            project -> plan.includes(project) && !unsaved.contains(project),
+                            app -> plan.includes(app) && !heldBack.contains(app),
+                            project -> !plan.isRehearsal() && plan.includes(project) && !unsaved.contains(project),
                             restoredProjects)
-                    .await(timeout));
+                    .await(timeouts.apps()));
         }
         failures.forEach((app, reason) -> terminal.err().println("  " + JsonFields.printable(app + ": " + reason)));
         if (!failures.isEmpty()) {
             throw new IOException(
                     "the cluster is restored, but not all of its apps answer; fix the causes above, and run this command again");
         }
-        if (lost != null && !plan.isPartial()) {
-            api.deleteIfExists("/nodes/" + lost.getId() + "?force=1");
+        if (plan.isPartial()) {
+            say("The chosen apps answer. Run this command without --app for the others.");
+        } else {
+            removeReplaced(stacks.replacedIds());
+            say(plan.isRehearsal() ? "The apps that a rehearsal can run answer." : "All apps in the backup answer.");
         }
-        say(
-                plan.isPartial()
-                        ? "The chosen apps answer. Run this command without --app for the others."
-                        : "All apps in the backup answer.");
     }
 
-    /** Returns the projects whose nodes are not ready, each with the ID of the node that replaces its own. */
-    private Map<ProjectBackup, String> lostProjects(Map<String, String> replacements) throws IOException {
+    private Set<String> nodeIds(String state) throws IOException {
+        return api.list("/nodes").stream()
+                .filter(node -> node.text("Status", "State").equals(state))
+                .map(node -> node.text("ID"))
+                .collect(Collectors.toSet());
+    }
+
+    /** A volume may have moved to a surviving worker since the backup, and no older data must take its place. */
+    private void awaitSurvivors() throws IOException, InterruptedException {
+        if (plan.backup().state().volumes().size() > 0 && !nodeIds("unknown").isEmpty()) {
+            say("Waiting for the workers that have survived, which may have newer data.");
+            var _ = PollLoop.every(POLL_PERIOD)
+                    .until(attempt -> Optional.of(nodeIds("unknown"))
+                            .filter(silent -> silent.isEmpty()
+                                    || POLL_PERIOD.multipliedBy(attempt).compareTo(RECONNECT_TIME) > 0));
+        }
+    }
+
+    /** Returns whether the ready nodes have changed in time. */
+    private boolean awaitJoin(Set<String> joined, Set<String> awaited, Duration timeout)
+            throws IOException, InterruptedException {
+        if (timeout.isPositive()) {
+            say("Waiting for " + String.join(", ", awaited) + " to join; see: skep swarm join-token worker");
+        }
+        return PollLoop.every(POLL_PERIOD)
+                .until(attempt -> Optional.of(!nodeIds("ready").equals(joined))
+                        .filter(changed ->
+                                changed || POLL_PERIOD.multipliedBy(attempt).compareTo(timeout) > 0));
+    }
+
+    /** Returns the names of the nodes that are still awaited. */
+    private Set<String> restoreOnJoined(LostNodeRestore stacks, Map<String, String> replacements) throws IOException {
+        Set<String> awaited = new TreeSet<>();
         StateBackup current = StateDownload.current(api);
-        Collection<Node> nodes = current.state().nodes().values().stream()
+        List<Node> nodes = current.state().nodes().values().stream()
                 .filter(node -> node.getStatus().getState() == NodeStatus.State.READY)
                 .toList();
-        Map<ProjectBackup, String> projects = new LinkedHashMap<>();
+        Map<ProjectBackup, String> targets = new LinkedHashMap<>();
         for (ProjectBackup project : current.cluster().getBackups().getProjectsList()) {
             Node home = current.state().nodes().get(project.getNodeId());
-            if (home == null
+            if (plan.isRehearsal()
+                    || home == null
                     || nodes.contains(home)
+                    || attempted.contains(project.getKey())
                     || !project.getOutcome().hasSucceededAt()
                     || !RecoveryPlan.wasUp(current.state(), project)
                     || !plan.includes(project.getName())) {
                 continue;
             }
-            Optional.ofNullable(replacements.get(home.getId()))
-                    .or(() -> nodes.stream()
-                            .filter(node -> DisplayFormat.name(node).equals(DisplayFormat.name(home)))
-                            .map(Node::getId)
-                            .findFirst())
-                    .ifPresent(target -> projects.put(project, target));
+            String wanted = replacements.getOrDefault(home.getId(), DisplayFormat.name(home));
+            List<Node> found = RecoveryPlan.named(nodes, wanted);
+            if (found.isEmpty()) {
+                awaited.add(wanted);
+            } else {
+                targets.put(project, found.getFirst().getId());
+                attempted.add(project.getKey());
+            }
         }
-        return projects;
+
+        // Before anything is written, because apps may share data.
+        ProjectRecovery projects = new ProjectRecovery(api, terminal, at, failures);
+        projects.prepare(targets, existing);
+        try {
+            awaited.addAll(stacks.replaceJoined());
+        } catch (ApiStatusException e) {
+            failures.put("nodes", String.valueOf(e.getMessage()));
+        }
+        restoredProjects.addAll(projects.run());
+        return awaited;
+    }
+
+    /** Names the apps that a rehearsal keeps away from the real cluster's storage or addresses, and returns them. */
+    private Set<String> heldBack() throws IOException {
+        Set<String> apps = api.list("/services").stream()
+                .map(service -> service.at("Spec"))
+                .filter(spec -> spec.strings("TaskTemplate", "Placement", "Constraints")
+                        .contains(RestoredState.REHEARSAL_CONSTRAINT))
+                .map(spec -> spec.texts("Labels").getOrDefault(StackLabels.NAMESPACE, spec.text("Name")))
+                .collect(Collectors.toCollection(TreeSet::new));
+        apps.forEach(app -> say(app + " is not tried, because it shares storage or an address with the real cluster."));
+        return apps;
+    }
+
+    /** Removes the nodes that this machine replaces. A removed node cannot return, so the user removes the others. */
+    private void removeReplaced(Set<String> replacedIds) throws IOException {
+        Set<String> others = new TreeSet<>(replacedIds);
+        Set<String> ready = nodeIds("ready");
+        for (Node lost : plan.lostNodes()) {
+            others.remove(lost.getId());
+            if (!ready.contains(lost.getId())) {
+                api.deleteIfExists("/nodes/" + lost.getId() + "?force=1");
+            }
+        }
+        if (!others.isEmpty()) {
+            say("Remove the replaced nodes with: skep node rm " + String.join(" ", others));
+        }
     }
 
     private void say(String line) {

@@ -13,7 +13,6 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.Times;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,7 +29,7 @@ import picocli.CommandLine.Spec;
 /** {@code skep backup}: creates and reads backups. */
 @Command(
         name = "backup",
-        description = "Back up the cluster state, volumes and the registry, and restore a cluster.",
+        description = "Back up the cluster state, volumes and the registry.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep backup create cluster.age",
         mixinStandardHelpOptions = true)
@@ -53,8 +52,7 @@ public final class BackupCommand implements Runnable {
                 .addSubcommand(new BackupStatusCommand(terminal))
                 .addSubcommand(new BackupAppsCommand(terminal))
                 .addSubcommand(new BackupDrillCommand(terminal))
-                .addSubcommand(new BackupSheetCommand(terminal))
-                .addSubcommand(new RestoreCommand(terminal));
+                .addSubcommand(new BackupSheetCommand(terminal));
     }
 
     @Override
@@ -73,11 +71,6 @@ public final class BackupCommand implements Runnable {
                 Map.entry("ManagerID", backup.header().getManagerId()),
                 Map.entry("WithoutQuorum", backup.header().getWithoutQuorum()),
                 Map.entry("Objects", objects));
-    }
-
-    private static StateBackup read(Path file, BackupKeyOptions keys, CommandContext terminal) throws IOException {
-        byte[] content = keys.decrypt(file, terminal);
-        return BackupKeyOptions.naming(file, () -> StateBackup.decode(new ByteArrayInputStream(content)));
     }
 
     @Command(
@@ -103,7 +96,7 @@ public final class BackupCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            StateBackup backup = read(file, keys, terminal);
+            StateBackup backup = keys.read(file, terminal);
             if (format.isJson()) {
                 terminal.printJson(json(backup));
                 return CommandLine.ExitCode.OK;
@@ -145,7 +138,7 @@ public final class BackupCommand implements Runnable {
                 listBackups();
                 return CommandLine.ExitCode.OK;
             }
-            StateBackup backup = read(file, keys, terminal);
+            StateBackup backup = keys.read(file, terminal);
             if (format.isJson()) {
                 terminal.printJson(json(backup));
                 return CommandLine.ExitCode.OK;

@@ -8,6 +8,7 @@ import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.CredentialException;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SecretInput;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -36,8 +37,16 @@ final class BackupKeyOptions {
                     + SecretInput.PASSPHRASE_VARIABLE + ", or prompt)")
     private @Nullable Path passphraseFile;
 
-    /** Returns the content of a backup file. */
-    byte[] decrypt(Path file, CommandContext terminal) throws IOException {
+    boolean isGiven() {
+        return !identityFiles.isEmpty() || passphraseFile != null;
+    }
+
+    StateBackup read(Path file, CommandContext terminal) throws IOException {
+        byte[] content = decrypt(file, terminal);
+        return naming(file, () -> StateBackup.decode(new ByteArrayInputStream(content)));
+    }
+
+    private byte[] decrypt(Path file, CommandContext terminal) throws IOException {
         if (Files.isDirectory(file)) {
             throw new IOException(file + " is a directory; name a backup file");
         }
@@ -101,12 +110,12 @@ final class BackupKeyOptions {
 
     /** A step that reads a file. */
     @FunctionalInterface
-    interface Step<T> {
+    private interface Step<T> {
         T run() throws IOException;
     }
 
     /** Runs a step, and prefixes any error with the file name. */
-    static <T> T naming(Object file, Step<T> step) throws IOException {
+    private static <T> T naming(Path file, Step<T> step) throws IOException {
         try {
             return step.run();
         } catch (IOException e) {

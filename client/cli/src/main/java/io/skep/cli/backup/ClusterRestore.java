@@ -11,7 +11,6 @@ import io.skep.apitypes.backup.RestoredState;
 import io.skep.apitypes.backup.StateBackupRoutes;
 import io.skep.backup.file.StateBackup;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.registry.RegistryRestoreCommand;
 import io.skep.common.image.UpdatedImages;
@@ -64,73 +63,32 @@ final class ClusterRestore {
         return true;
     }
 
-    /** Continues after the state has been restored. */
-    void resume() {
-        restoreImages();
+    /** Sends the state, and returns the response as JSON. */
+    JsonView upload() throws IOException {
+        return api.upload(StateBackupRoutes.RESTORE.at().withQuery(query).uri(), backup.encode());
     }
 
-    JsonView preview(byte[] content) throws IOException {
-        JsonView json = upload(content, true);
-        // Skep 0.3 ignores the parameter, and would restore for real.
-        if (query.rehearsal()
-                && !StateBackupRoutes.RESTORE.response().read(json).rehearsal()) {
-            throw new IOException("this node's Skep is too old for --rehearsal; upgrade it first");
-        }
-        return json;
-    }
-
-    private JsonView upload(byte[] content, boolean preview) throws IOException {
-        RestoredState.Query sent = new RestoredState.Query(
-                preview,
-                query.rehearsal(),
-                query.pauseDeployments(),
-                query.advertiseAddr(),
-                query.listenAddr(),
-                query.dataPathAddr(),
-                query.waitSeconds());
-        return api.upload(StateBackupRoutes.RESTORE.at().withQuery(sent).uri(), content);
-    }
-
-    /** @param verbose whether to print each object of the state */
-    void run(byte[] content, boolean verbose) throws IOException {
-        // Before the state, whose tasks start at once. A node in a swarm is refused below.
-        if (!query.dryRun()
-                && backup.cluster().getBackups().getAppsCount() > 0
-                && api.get("/info").text("Swarm", "LocalNodeState").equals("inactive")) {
+    /** Restores the state or, in a dry run, only lists the changes. */
+    void run() throws IOException {
+        if (!query.dryRun()) {
+            // Before the state, whose tasks start at once.
             restoreImages();
         }
-        if (query.rehearsal()) {
-            var _ = preview(content);
-        }
-        RestoredState result = StateBackupRoutes.RESTORE.response().read(upload(content, query.dryRun()));
-        if (verbose) {
-            terminal.out().println("Backup of " + backup.origin());
-            result.changes().stream()
-                    .map(JsonFields::printable)
-                    .forEach(line -> terminal.out().println("  " + line));
-        }
+        RestoredState result = StateBackupRoutes.RESTORE.response().read(upload());
+        result.changes().forEach(line -> terminal.out().println("  " + printable(line)));
         ResponseText.printWarnings(terminal, result.warnings());
-        if (query.pauseDeployments()
-                && !result.deploymentsPaused()
-                && backup.state().followedStacks().size()
-                                + backup.state().imageWatches().size()
-                        > 0) {
-            terminal.err()
-                    .println("WARNING: this node's Skep is too old to pause deployments from git and image updates, so"
-                            + " they install newer versions; upgrade it before a restore with --at");
-        }
-        terminal.out()
-                .println(
-                        query.dryRun()
-                                ? "Dry run: nothing was changed."
-                                : "Restored. This node (" + printable(result.nodeId()) + ") is now the only manager"
-                                        + (query.rehearsal() ? " of a rehearsal." : "."));
-        if (!query.dryRun()) {
+        if (query.dryRun()) {
+            terminal.out().println("Dry run: nothing was changed.");
+        } else {
+            terminal.out()
+                    .println("Restored. This node (" + printable(result.nodeId()) + ") is now the only manager"
+                            + (query.rehearsal() ? " of a rehearsal." : "."));
             finish();
         }
     }
 
-    private void restoreImages() {
+    /** Loads the images that no registry has, unless the node has them. */
+    void restoreImages() {
         ClusterBackups backups = backup.cluster().getBackups();
         List<RestoredParts.Image> images = backups.getAppsList().stream()
                 .flatMap(app -> app.getImagesList().stream())
@@ -143,8 +101,9 @@ final class ClusterRestore {
         RepositoryAccess access =
                 repository != null ? repository : access(backups.getSettings().getRepository());
         try {
-            RestoredParts result =
-                    api.call(BackupRoutes.RESTORE_IMAGES.at().withBody(new RestoredParts.ImageRequest(access, images)));
+            RestoredParts result = api.call(BackupRoutes.RESTORE_IMAGES
+                    .at()
+                    .withBody(new RestoredParts.ImageRequest(access, images, query.rehearsal())));
             result.restored()
                     .forEach(image -> terminal.out()
                             .println("Restored image " + printable(UpdatedImages.shortName(image)) + "."));
@@ -152,7 +111,7 @@ final class ClusterRestore {
         } catch (IOException e) {
             terminal.err()
                     .println("WARNING: the images that no registry has are not restored: " + printable(e.getMessage())
-                            + "; run this command again, for skep backup restore with --volumes");
+                            + "; run this command again");
         }
     }
 

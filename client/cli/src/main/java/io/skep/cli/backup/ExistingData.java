@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code skep recover} does with data that the new machine has already. It asks at most once. */
+/** What {@code skep recover} does with data that a new node has already. It asks at most once. */
 final class ExistingData {
     /** The values of {@code --existing}. */
     enum Choice {
@@ -24,15 +24,15 @@ final class ExistingData {
     }
 
     /** Returns whether these places keep their data. */
-    boolean keeps(List<String> places) throws IOException {
+    boolean keeps(String node, List<String> places) throws IOException {
         if (choice == null) {
             terminal.out()
-                    .println(JsonFields.printable("This machine already has " + String.join(", ", places)
+                    .println(JsonFields.printable("Node " + node + " already has " + String.join(", ", places)
                             + ", which may be newer than the backup."));
             String answer = Confirmation.answer(
                     terminal, "Keep all such data, or replace it and keep it as old data? [keep/replace] ");
             if (!answer.matches("(?i)k(eep)?|r(eplace)?")) {
-                throw new IOException("this machine already has " + String.join(", ", places)
+                throw new IOException("node " + node + " already has " + String.join(", ", places)
                         + "; choose with --existing keep or --existing replace");
             }
             choice = answer.matches("(?i)k.*") ? Choice.KEEP : Choice.REPLACE;

@@ -36,8 +36,9 @@ final class FormerManagers {
         for (String address : addresses(backup)) {
             if (certificates(address).stream()
                     .anyMatch(sent -> roots.stream().anyMatch(root -> ChainVerifier.isSignedBy(sent, root)))) {
-                throw new IOException("the cluster still runs: a manager responds at " + address
-                        + "; use \"skep app restore\" there, or switch that machine off");
+                throw new IOException(
+                        "the cluster still runs: a manager responds at " + address
+                                + "; use \"skep app restore\" there, switch that machine off, or try the backup with --rehearsal");
             }
         }
     }

@@ -19,9 +19,7 @@ import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
-import io.skep.http.PollLoop;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +27,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -42,18 +39,14 @@ import org.jspecify.annotations.Nullable;
  * It acts on what the cluster reports, so a second run continues an interrupted one.
  */
 final class LostNodeRestore {
-    private static final Duration POLL_PERIOD = Duration.ofSeconds(1);
     private static final int LABEL_ATTEMPTS_MAX = 5;
 
     private final ApiClient api;
     private final CommandContext terminal;
     private final Map<String, String> replacements;
-    private final @Nullable String spareId;
+    private final Scope scope;
+    private final ExistingData existing;
     private final @Nullable Instant at;
-    private Predicate<String> selected = _ -> true;
-    private Predicate<VolumeDetails> selectedVolumes = _ -> true;
-    private @Nullable ExistingData existing;
-    private boolean survivor;
 
     private final Set<String> replacedIds = new HashSet<>();
     private final Set<String> failedVolumes = new TreeSet<>();
@@ -87,89 +80,69 @@ final class LostNodeRestore {
         }
     }
 
+    /** What has made this node the manager. After a takeover, the lost nodes may return. */
+    enum Occasion {
+        RESTORE,
+        REHEARSAL,
+        TAKEOVER
+    }
+
     /**
-     * Prepares the restore.
+     * What is restored.
      *
-     * @param replacements maps lost nodes to new ones, by name or ID; other nodes are matched by host name
-     * @param spareId in a rehearsal, the node that replaces those other nodes
+     * @param apps selects stacks and single services by name
      */
+    record Scope(Occasion occasion, Predicate<String> apps, Predicate<VolumeDetails> volumes) {
+        /** Leaves out the volumes that only other apps use. */
+        static Scope ofRestore(ApiClient api, RecoveryPlan plan) throws IOException {
+            Set<String> services = api.call(AppRoutes.LIST.at()).stream()
+                    .filter(app -> !plan.includes(app.name()))
+                    .flatMap(app -> app.services().stream())
+                    .collect(Collectors.toSet());
+            return new Scope(
+                    plan.isRehearsal() ? Occasion.REHEARSAL : Occasion.RESTORE,
+                    plan::includes,
+                    volume -> services.isEmpty() || !services.containsAll(volume.services()));
+        }
+
+        /** @param volumes those whose backup is newer than any copy */
+        static Scope ofTakeover(Predicate<String> apps, Set<String> volumes) {
+            return new Scope(Occasion.TAKEOVER, apps, volume -> volumes.contains(volume.name()));
+        }
+    }
+
+    /** @param replacements the new nodes' names or IDs, by the lost nodes' IDs; other nodes are matched by host name */
     LostNodeRestore(
             ApiClient api,
             CommandContext terminal,
             Map<String, String> replacements,
-            @Nullable String spareId,
-            @Nullable Instant at) {
+            Scope scope,
+            ExistingData existing,
+            @Nullable Instant at)
+            throws IOException {
         this.api = api;
         this.terminal = terminal;
         this.replacements = replacements;
-        this.spareId = spareId;
+        this.scope = scope;
+        this.existing = existing;
         this.at = at;
-    }
-
-    /**
-     * Makes this a part of {@code skep recover}.
-     *
-     * @param apps selects stacks and single services by name
-     * @param choice decides about the data that a new node has already
-     */
-    LostNodeRestore forRecovery(Predicate<String> apps, ExistingData choice) throws IOException {
-        Set<String> services = api.call(AppRoutes.LIST.at()).stream()
-                .filter(app -> !apps.test(app.name()))
-                .flatMap(app -> app.services().stream())
-                .collect(Collectors.toSet());
-        selected = apps;
-        selectedVolumes = volume -> services.isEmpty() || !services.containsAll(volume.services());
-        existing = choice;
-        return this;
-    }
-
-    /**
-     * Makes this a part of a takeover, after which the lost nodes may return.
-     *
-     * @param volumes those whose backup is newer than any copy
-     */
-    LostNodeRestore forSurvivor(Predicate<String> apps, Set<String> volumes, ExistingData choice) {
-        selected = apps;
-        selectedVolumes = volume -> volumes.contains(volume.name());
-        existing = choice;
-        survivor = true;
-        return this;
-    }
-
-    /**
-     * Waits until each node with volumes or labels is back or replaced.
-     *
-     * @throws IOException if some volumes were not restored
-     */
-    void run(Duration timeout) throws IOException, InterruptedException {
         Stream.ofNullable(api.call(BackupRoutes.STATUS.at()).apps())
                 .flatMap(List::stream)
                 // A project has its node in its name, and brings its own files.
-                .filter(app -> !app.name().contains("/") && selected.test(app.name()))
+                .filter(app -> !app.name().contains("/") && scope.apps().test(app.name()))
                 .forEach(app -> directories
                         .computeIfAbsent(app.nodeId(), _ -> new ArrayList<>())
                         .add(app));
-        Set<String> announced = new HashSet<>();
-        List<Member> finalNodes = PollLoop.every(POLL_PERIOD).until(attempt -> {
-            List<Member> nodes = nodes();
-            List<VolumeDetails> volumes = volumes();
-            Set<String> awaited = replaceJoined(nodes, volumes);
-            if (awaited.isEmpty() || POLL_PERIOD.multipliedBy(attempt - 1L).compareTo(timeout) >= 0) {
-                return Optional.of(nodes);
-            }
-            if (!awaited.equals(announced)) {
-                say("Waiting for " + String.join(", ", awaited) + " to join; see: skep swarm join-token worker");
-                announced.clear();
-                announced.addAll(awaited);
-            }
-            return Optional.empty();
-        });
-        finish(finalNodes, volumes());
+    }
+
+    /** Returns the IDs of the lost nodes whose replacements have got something. */
+    Set<String> replacedIds() {
+        return Set.copyOf(replacedIds);
     }
 
     private List<VolumeDetails> volumes() throws IOException {
         return api.call(VolumeRoutes.LIST.at()).volumes().stream()
-                .filter(selectedVolumes)
+                .filter(scope.volumes())
                 .toList();
     }
 
@@ -177,19 +150,21 @@ final class LostNodeRestore {
         return api.list("/nodes").stream().map(Member::new).toList();
     }
 
-    /** Returns the names of the nodes that are still awaited. */
-    private Set<String> replaceJoined(List<Member> nodes, List<VolumeDetails> volumes) throws IOException {
+    /** Restores on the nodes that have joined, and returns the names of those that are still awaited. */
+    Set<String> replaceJoined() throws IOException {
+        List<Member> nodes = nodes();
+        List<VolumeDetails> volumes = volumes();
         Set<String> awaited = new TreeSet<>();
         for (Member lost : nodes) {
             List<VolumeDetails> owned = volumes.stream()
                     .filter(volume -> isPinned(volume) && volume.ownerId().equals(lost.id()))
                     .toList();
-            boolean needed = !owned.isEmpty() || !(survivor || lost.labels().isEmpty());
+            boolean needed = !owned.isEmpty()
+                    || !(scope.occasion() == Occasion.TAKEOVER || lost.labels().isEmpty());
             if (lost.isReady() || replacedIds.contains(lost.id()) || !(needed || directories.containsKey(lost.id()))) {
                 continue;
             }
-            String wanted = replacements.getOrDefault(
-                    lost.id(), replacements.getOrDefault(lost.name(), spareId != null ? spareId : lost.name()));
+            String wanted = replacements.getOrDefault(lost.id(), lost.name());
             List<Member> found = nodes.stream()
                     .filter(node -> node.isReady() && node.matches(wanted))
                     .toList();
@@ -269,7 +244,9 @@ final class LostNodeRestore {
             String standbyId =
                     volume.replication() == null ? "" : volume.replication().standbyId();
             for (Member standby : nodes) {
-                if (!survivor && standby.isReady() && standby.id().equals(standbyId)) {
+                if (scope.occasion() != Occasion.TAKEOVER
+                        && standby.isReady()
+                        && standby.id().equals(standbyId)) {
                     throw new IOException("its standby " + standby.name()
                             + " has a replica, which may be newer than the backup; use it with \"skep volume adopt "
                             + name + " --node " + standby.name() + "\", or run \"skep volume restore " + name
@@ -279,17 +256,12 @@ final class LostNodeRestore {
             VolumeRestorePreview preview = api.call(BackupRoutes.PREVIEW_VOLUME_RESTORE
                     .at(name)
                     .withQuery(new VolumeRestorePreview.Query(node.id(), "", "")));
-            if (preview.hasCopy() && existing != null) {
-                if (existing.keeps(List.of(volume.hostPath().isEmpty() ? "volume " + name : volume.hostPath()))) {
-                    var _ = api.call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
-                    say("Volume " + name + " keeps the data that node " + node.name() + " has.");
-                    return;
-                }
-            } else if (preview.hasCopy()) {
-                throw new IOException("node " + node.name()
-                        + " has a copy, which may be newer than the backup; use it with \"skep volume adopt " + name
-                        + " --node " + node.name() + "\", or run \"skep volume restore " + name + " --to " + node.name()
-                        + "\"");
+            if (preview.hasCopy()
+                    && existing.keeps(
+                            node.name(), List.of(volume.hostPath().isEmpty() ? "volume " + name : volume.hostPath()))) {
+                var _ = api.call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
+                say("Volume " + name + " keeps the data that node " + node.name() + " has.");
+                return;
             }
             VolumeRestoreReport response = api.call(BackupRoutes.RESTORE_VOLUME
                     .at(name)
@@ -306,7 +278,9 @@ final class LostNodeRestore {
         }
     }
 
-    private void finish(List<Member> nodes, List<VolumeDetails> volumes) throws IOException {
+    /** Fails unless each pinned volume is on a ready node. */
+    void finish() throws IOException {
+        List<Member> nodes = nodes();
         for (Member node : nodes) {
             if (!node.isReady()) {
                 directories
@@ -315,12 +289,12 @@ final class LostNodeRestore {
             }
         }
         List<String> left = new ArrayList<>();
-        for (VolumeDetails volume : volumes) {
+        for (VolumeDetails volume : volumes()) {
             String name = printable(volume.name());
             String owner = volume.ownerId();
             if (volume.kind() == VolumeDetails.Kind.SHARED) {
                 say("Volume " + name + " is shared"
-                        + (spareId != null
+                        + (scope.occasion() == Occasion.REHEARSAL
                                 ? ", so a rehearsal does not restore it."
                                 : ". If its file system was lost too, run: skep volume restore " + name
                                         + " --to NODE"));
@@ -333,13 +307,6 @@ final class LostNodeRestore {
         if (!left.isEmpty()) {
             throw new IOException("the cluster is restored, but not these volumes: " + String.join(", ", left)
                     + "; fix the cause, join their nodes or name others with --replace, and run this command again");
-        }
-        if (existing != null) {
-            return;
-        }
-        say("Each pinned volume is on a ready node.");
-        if (!replacedIds.isEmpty()) {
-            say("Remove the replaced nodes with: skep node rm " + String.join(" ", new TreeSet<>(replacedIds)));
         }
     }
 

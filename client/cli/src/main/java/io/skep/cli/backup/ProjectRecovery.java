@@ -43,8 +43,15 @@ final class ProjectRecovery {
     void prepare(Map<ProjectBackup, String> targets, ExistingData existing) throws IOException {
         projects.putAll(targets);
         for (Map.Entry<ProjectBackup, String> project : projects.entrySet()) {
-            AppRestoreReport.Outcome found = preview(project.getKey(), project.getValue());
-            if (!found.alreadyRestored() && !found.existing().isEmpty() && !existing.keeps(found.existing())) {
+            AppRestoreReport found;
+            try {
+                found = send(project.getKey(), project.getValue(), true, true);
+            } catch (ApiStatusException _) {
+                // The restore itself reports that, and replaces nothing.
+                continue;
+            }
+            List<String> places = found.outcome().existing();
+            if (!found.outcome().alreadyRestored() && !places.isEmpty() && !existing.keeps(found.node(), places)) {
                 replacing.add(project.getKey());
             }
         }
@@ -62,15 +69,6 @@ final class ProjectRecovery {
             }
         }
         return restoredProjects;
-    }
-
-    private AppRestoreReport.Outcome preview(ProjectBackup project, String nodeId) throws IOException {
-        try {
-            return send(project, nodeId, true, true).outcome();
-        } catch (ApiStatusException _) {
-            // The restore itself reports that, and replaces nothing.
-            return new AppRestoreReport.Outcome(List.of(), List.of(), false, List.of(), List.of());
-        }
     }
 
     private boolean restore(ProjectBackup project, String nodeId, boolean keepExisting) throws IOException {

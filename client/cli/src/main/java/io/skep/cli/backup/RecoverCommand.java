@@ -1,28 +1,19 @@
 package io.skep.cli.backup;
 
 import io.skep.apitypes.backup.RepositoryAccess;
-import io.skep.apitypes.backup.RestoredState;
-import io.skep.apitypes.cluster.ImportRoutes;
 import io.skep.backup.file.StateBackup;
+import io.skep.cli.backup.RecoveryRequest.Replacement;
 import io.skep.cli.cluster.RecoveryHost;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.json.JsonView;
 import io.skep.common.text.ControlCharacters;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
-import io.skep.http.ApiStatusException;
-import io.skep.store.Kind;
-import io.skep.store.StateExport;
-import io.skep.wire.Node;
-import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
-import io.skep.wire.ProjectBackup;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,15 +25,18 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** {@code skep recover}: brings the apps of a dead server back, on a new machine or on a node that has survived. */
 @Command(
         name = "recover",
         description = {
             "Bring the apps of a lost server back, on a new machine or on a node that has survived.",
-            "On a new machine, it installs Skep, shows the apps in the backup repository, and restores them with their directories,"
-                    + " names, certificates and users.",
+            "On a new machine, it installs Skep, shows what the backup has, and restores the cluster and its apps with their"
+                    + " directories, names, certificates and users.",
             "On a node of the cluster, it takes over as the only manager, and starts each app on its newest copy or backup."
                     + " A worker needs the password of skep app protect --share-state, or the repository.",
             "It waits until the apps answer, and is safe to repeat.",
@@ -51,14 +45,29 @@ import picocli.CommandLine.Option;
         footer = {
             "skep recover",
             "skep recover --node-is-off",
-            "skep recover --repository sftp:backup@nas:/srv/skep --app photos --at 2026-03-01"
+            "skep recover --repository sftp:backup@nas:/srv/skep --app photos --at 2026-03-01",
+            "skep recover --repository /mnt/backup/skep --rehearsal",
+            "skep recover --backup-file cluster.age --identity backup-key.txt --dry-run"
         },
         mixinStandardHelpOptions = true)
 public final class RecoverCommand implements Callable<Integer> {
-    private static final Duration WORKER_TIMEOUT = Duration.ofMinutes(10);
+    private static final List<String> NEW_MACHINE_OPTIONS = List.of(
+            "--at",
+            "--replace",
+            "--listen-addr",
+            "--data-path-addr",
+            "--wait-for-workers",
+            "--wait-for-nodes",
+            "--format");
 
     private final CommandContext raw;
     private final CommandContext terminal;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Mixin
+    private FormatOption format = new FormatOption();
 
     @Mixin
     private DaemonClient daemon = DaemonClient.forOneNode();
@@ -67,7 +76,23 @@ public final class RecoverCommand implements Callable<Integer> {
     private RepositoryOptions repositoryOptions = new RepositoryOptions();
 
     @Mixin
+    private BackupKeyOptions keys = new BackupKeyOptions();
+
+    @Mixin
     private RecoveryHost host = new RecoveryHost();
+
+    @Option(
+            names = "--backup-file",
+            paramLabel = "FILE",
+            description = "Take the cluster state from this file instead of a repository")
+    private @Nullable Path file;
+
+    @Option(
+            names = "--rehearsal",
+            description =
+                    "Try the backup on a spare machine while the real cluster runs: it only reads the repository, and has no"
+                            + " floating address, notifications, automatic deployments, certificate orders, scheduled jobs or projects")
+    private boolean rehearsal;
 
     @Option(
             names = "--app",
@@ -83,20 +108,44 @@ public final class RecoverCommand implements Callable<Integer> {
 
     @Option(
             names = "--replace",
-            paramLabel = "NODE",
+            paramLabel = "LOST[=NEW]",
             description =
-                    "The lost node whose apps this machine gets (default: the one with its name, or the only manager)")
-    private String replaced = "";
+                    "Give the apps of a lost node to this machine, or to the node NEW (repeatable). By default a node replaces"
+                            + " the one with its name, and this machine otherwise the only manager")
+    private List<String> replaced = new ArrayList<>();
 
     @Option(
             names = "--existing",
             paramLabel = "CHOICE",
             description =
-                    "keep or replace the apps' data that this machine has; replaced data is kept as old data (default: ask)")
+                    "keep or replace the apps' data that a new node has; replaced data is kept as old data (default: ask)")
     private ExistingData.@Nullable Choice existing;
 
     @Option(names = "--advertise-addr", paramLabel = "ADDRESS", description = "As for skep swarm init")
     private String advertiseAddress = "";
+
+    @Option(names = "--listen-addr", paramLabel = "ADDRESS", description = "As for skep swarm init")
+    private String listenAddress = "";
+
+    @Option(names = "--data-path-addr", paramLabel = "ADDRESS", description = "As for skep swarm init")
+    private String dataPathAddress = "";
+
+    @Option(
+            names = "--wait-for-workers",
+            paramLabel = "DURATION",
+            defaultValue = "10m",
+            converter = DurationConverter.class,
+            description = "How long surviving workers have to reconnect before their tasks are rescheduled;"
+                    + " 0 if none survived (default: ${DEFAULT-VALUE})")
+    private Duration workerTimeout = Duration.ZERO;
+
+    @Option(
+            names = "--wait-for-nodes",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description =
+                    "How long to wait for the other new nodes to join (default: run the command again when they have)")
+    private Duration nodeTimeout = Duration.ZERO;
 
     @Option(
             names = "--timeout",
@@ -108,8 +157,7 @@ public final class RecoverCommand implements Callable<Integer> {
 
     @Option(
             names = "--dry-run",
-            description =
-                    "Only show what would be brought back; reading the repository needs Skep, which is installed if it is missing")
+            description = "Only show what would be brought back; that needs Skep, which is installed if it is missing")
     private boolean dryRun;
 
     @Option(names = "--node-is-off", description = "On a surviving node: confirm that the lost nodes are switched off")
@@ -128,6 +176,11 @@ public final class RecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        format.requireDryRunForJson(dryRun);
+        RecoveryRequest request = request();
+        StateBackup saved = readFile();
+        // A file or a rehearsal must never make a node of the real cluster take over.
+        boolean mayTakeOver = saved == null && !rehearsal;
         boolean installed = !daemon.options().isEmpty()
                 || (!host.isNamed()
                         && Stream.of("DOCKER_HOST", "DOCKER_CONTEXT")
@@ -135,19 +188,54 @@ public final class RecoverCommand implements Callable<Integer> {
                                         .getOrDefault(name, "")
                                         .isEmpty()));
         if (installed) {
-            if (!takeOver(daemon.api(), null)) {
-                recover(daemon.api(), repositoryOptions.ask(terminal), null);
+            if (!mayTakeOver || !takeOver(daemon.api(), null)) {
+                recover(daemon.api(), request, saved, null);
             }
         } else {
-            try (RecoveryHost.Session session = host.connect(raw)) {
-                if (!session.isMember() || !takeOver(session.api(), session)) {
-                    RepositoryAccess repository = repositoryOptions.ask(terminal);
-                    session.install(confirmed);
-                    recover(session.api(), repository, session);
+            try (RecoveryHost.Session session = host.connect(format.isJson() ? raw.withOutputOnError() : raw)) {
+                if (!mayTakeOver || !session.isMember() || !takeOver(session.api(), session)) {
+                    recover(session.api(), request, saved, session);
                 }
             }
         }
         return CommandLine.ExitCode.OK;
+    }
+
+    private RecoveryRequest request() {
+        List<Replacement> replacements = new ArrayList<>();
+        for (String each : replaced) {
+            if (!each.matches("[^=]+(=[^=]+)?")) {
+                throw new ParameterException(
+                        spec.commandLine(), "invalid --replace " + each + ": expected LOST or LOST=NEW");
+            }
+            String[] names = each.split("=", 2);
+            replacements.add(new Replacement(names[0], names.length == 1 ? null : names[1]));
+        }
+        return new RecoveryRequest(
+                apps,
+                replacements,
+                at,
+                rehearsal,
+                new RecoveryRequest.Addresses(advertiseAddress, listenAddress, dataPathAddress),
+                new RecoveryRequest.Timeouts(workerTimeout, nodeTimeout, timeout));
+    }
+
+    /** Returns null without {@code --backup-file}. */
+    private @Nullable StateBackup readFile() throws IOException {
+        if (file == null) {
+            if (keys.isGiven()) {
+                throw new IOException(
+                        "--identity and --passphrase-file need --backup-file; for another password, use --password-file");
+            }
+            return null;
+        } else if (repositoryOptions.isGiven()) {
+            throw new IOException("name either a --backup-file or a --repository");
+        } else if (at != null || !clusterId.isEmpty()) {
+            throw new IOException("--at and --cluster need --repository");
+        }
+        // Rejects the credentials of a repository.
+        var _ = repositoryOptions.read(terminal, false);
+        return keys.read(file, terminal);
     }
 
     /** Returns false, and does nothing, unless the machine is a node that has survived. */
@@ -164,9 +252,12 @@ public final class RecoverCommand implements Callable<Integer> {
         SurvivorPlan plan = new SurvivorPlan(survivor.state(), survivor.nodeId(), survivor.status(), apps);
         if (plan.isPlainRestore(repositoryOptions.isGiven())) {
             return false;
-        } else if (at != null || !replaced.isEmpty()) {
-            throw new IOException("--at and --replace are for a new machine; take over without them, and then use"
-                    + " \"skep app restore --at\" for an earlier backup");
+        }
+        for (String option : NEW_MACHINE_OPTIONS) {
+            if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+                throw new IOException(option + " is for a new machine; take over without it"
+                        + (at == null ? "" : ", and then use \"skep app restore --at\" for an earlier backup"));
+            }
         }
         plan.requirePossible();
         plan.lines().forEach(line -> terminal.out().println(ControlCharacters.escape(line)));
@@ -178,76 +269,37 @@ public final class RecoverCommand implements Callable<Integer> {
         return true;
     }
 
-    private void recover(ApiClient api, RepositoryAccess repository, RecoveryHost.@Nullable Session session)
+    /** @param saved null for the backup in the repository */
+    private void recover(
+            ApiClient api, RecoveryRequest request, @Nullable StateBackup saved, RecoveryHost.@Nullable Session session)
             throws IOException, InterruptedException {
-        byte[] content = StateDownload.fromRepository(api, repository, clusterId, at);
-        StateBackup backup = StateBackup.decode(new ByteArrayInputStream(content));
-        JsonView info = api.get("/info");
-        RecoveryPlan plan = new RecoveryPlan(backup, info.text("Name"), info.text("Swarm", "NodeID"), replaced, apps);
-        plan.lines().forEach(line -> terminal.out().println(ControlCharacters.escape(line)));
+        RepositoryAccess repository = saved == null ? repositoryOptions.ask(terminal) : null;
+        if (session != null) {
+            session.install(confirmed);
+        }
+        StateBackup backup = repository == null
+                ? Objects.requireNonNull(saved)
+                : StateDownload.fromRepository(api, repository, clusterId, at);
+        ClusterRecovery recovery = new ClusterRecovery(api, terminal, request, backup, repository, session);
+        if (format.isJson()) {
+            terminal.printJson(recovery.dryRun().upload());
+            return;
+        }
+        recovery.lines().forEach(line -> terminal.out().println(ControlCharacters.escape(line)));
         if (dryRun) {
+            recovery.dryRun().run();
             return;
         }
 
-        ClusterRestore restore = restore(api, backup, repository, "");
-        if (restore.isManager()) {
-            terminal.out().println("This machine manages that cluster already, so only what is missing is restored.");
-            restore.resume();
-            if (plan.lostNode() != null) {
-                restore.finish();
-            }
+        if (recovery.check()) {
+            recovery.resumeState();
         } else {
-            if (!info.text("Swarm", "LocalNodeState").equals("inactive")) {
-                throw new IOException(
-                        "this machine is in another cluster; recover on a new one, or leave that with \"skep swarm leave\"");
-            }
-            FormerManagers.requireSilent(backup);
             if (!confirmed) {
-                terminal.out().println("Make sure that the lost machines stay switched off.");
+                terminal.out().println(recovery.caution());
                 Confirmation.require(terminal, "nothing was restored");
             }
-            Node lost = Objects.requireNonNull(plan.lostNode());
-            String address = session == null
-                    ? ""
-                    : session.configure(backup.cluster().getOwnerFiles().toByteArray(), lost, advertiseAddress);
-            reserveNetworks(api, plan);
-            restore(api, backup, repository, advertiseAddress.isEmpty() ? address : advertiseAddress)
-                    .run(lost.getRole() == NodeRole.WORKER ? withNodeDown(backup, lost) : content, false);
+            recovery.restoreState();
         }
-        if (session != null) {
-            session.complete();
-        }
-        new AppRecovery(api, terminal, plan, new ExistingData(terminal, existing), at).run(timeout);
-    }
-
-    /** The restored cluster would wait for a worker to reconnect, before it lets another node have its apps. */
-    private static byte[] withNodeDown(StateBackup backup, Node lost) throws IOException {
-        Node.Builder down = lost.toBuilder();
-        down.getStatusBuilder().setState(NodeStatus.State.DOWN);
-        return new StateBackup(
-                        backup.header(), StateExport.withObject(backup.state(), Kind.NODE, lost.getId(), down.build()))
-                .encode();
-    }
-
-    private ClusterRestore restore(ApiClient api, StateBackup backup, RepositoryAccess repository, String address) {
-        Duration workers = backup.state().nodes().size() > 1 ? WORKER_TIMEOUT : Duration.ZERO;
-        return new ClusterRestore(
-                api,
-                terminal,
-                new RestoredState.Query(false, false, at != null, address, "", "", Long.toString(workers.toSeconds())),
-                backup,
-                repository);
-    }
-
-    /** The cluster's own bridge would take the subnet of a project's first network. */
-    private static void reserveNetworks(ApiClient api, RecoveryPlan plan) throws IOException {
-        for (ProjectBackup.Network network : plan.networks()) {
-            try {
-                api.send(ApiRequest.of(ImportRoutes.NETWORK.at(network.getId()))
-                        .withBody("application/json", network.getRequest().asReadOnlyByteBuffer()));
-            } catch (ApiStatusException _) {
-                // The project's restore creates it, or says why it cannot.
-            }
-        }
+        recovery.restoreApps(new ExistingData(terminal, existing));
     }
 }

@@ -2,9 +2,12 @@ package io.skep.cli.backup;
 
 import com.google.protobuf.Timestamp;
 import io.skep.backup.file.StateBackup;
+import io.skep.cli.backup.RecoveryRequest.Replacement;
 import io.skep.cli.command.TextTable;
 import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.StateExport;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AppBackup;
 import io.skep.wire.ClusterBackups;
@@ -16,27 +19,32 @@ import io.skep.wire.ReportedProject;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a backup has for {@code skep recover}, and which lost node the new machine replaces. */
+/** What a backup has for {@code skep recover}, and which machines replace its lost nodes. */
 final class RecoveryPlan {
     private final StateBackup backup;
     private final List<String> selected;
-    private final @Nullable Node lost;
+    private final boolean rehearsal;
 
-    /**
-     * @param nodeId the new machine's, or empty before it is in the cluster
-     * @param replaced the name or ID of the lost node; empty to choose it
-     * @param selected the names of the apps to restore; empty for all
-     */
-    RecoveryPlan(StateBackup backup, String hostname, String nodeId, String replaced, List<String> selected)
-            throws IOException {
+    /** The nodes that this machine replaces. */
+    private final List<Node> lost = new ArrayList<>();
+
+    /** The other machines that the user has named, by the nodes that they replace. */
+    private final Map<Node, String> successors = new LinkedHashMap<>();
+
+    /** @param nodeId the new machine's, or empty before it is in the cluster */
+    RecoveryPlan(StateBackup backup, String hostname, String nodeId, RecoveryRequest request) throws IOException {
         this.backup = backup;
-        this.selected = selected;
-        this.lost = choose(hostname, nodeId, replaced);
+        this.selected = request.apps();
+        this.rehearsal = request.rehearsal() || backup.cluster().getRehearsal();
+        choose(hostname, nodeId, request.replacements());
         List<String> known = Stream.concat(
                         backups().getAppsList().stream().map(RecoveryPlan::name),
                         backups().getProjectsList().stream().map(ProjectBackup::getName))
@@ -58,39 +66,94 @@ final class RecoveryPlan {
         return StackLabels.appName(app.getName());
     }
 
-    private @Nullable Node choose(String hostname, String nodeId, String replaced) throws IOException {
+    private void choose(String hostname, String nodeId, List<Replacement> replacements) throws IOException {
         // After an earlier run, the newest backup may be the new cluster's own.
         boolean ownBackup = backup.state().nodes().get(nodeId) != null;
         List<Node> others = backup.state().nodes().values().stream()
                 .filter(node -> !node.getId().equals(nodeId)
                         && (!ownBackup || node.getStatus().getState() == NodeStatus.State.DOWN))
                 .toList();
-        String wanted = replaced.isEmpty() ? hostname : replaced;
-        List<Node> found = others.stream()
-                .filter(node -> List.of(node.getId(), DisplayFormat.name(node)).contains(wanted))
-                .toList();
-        if (found.isEmpty() && replaced.isEmpty()) {
-            found = others.stream()
-                    .filter(node -> ownBackup ? backup.state().nodes().size() == 2 : node.getRole() == NodeRole.MANAGER)
-                    .toList();
+        String names = others.stream().map(DisplayFormat::name).sorted().collect(Collectors.joining(", "));
+        List<Node> rest = new ArrayList<>(others);
+        for (Replacement replacement : replacements) {
+            Node node = only(named(rest, replacement.lost()));
+            String successor = replacement.successor();
+            if (node == null) {
+                if (!ownBackup) {
+                    throw new IOException("--replace " + replacement.lost()
+                            + " does not name one more node of the backup, which has " + names);
+                }
+            } else if (successor == null || successor.equals(hostname) || successor.equals(nodeId)) {
+                lost.add(node);
+            } else {
+                successors.put(node, successor);
+            }
+            rest.remove(node);
         }
-        if (found.size() > 1) {
-            // A machine that was reinstalled has several nodes, of which one was ready.
-            found = found.stream()
-                    .filter(node -> node.getStatus().getState() == NodeStatus.State.READY)
-                    .toList();
+
+        if (rehearsal) {
+            lost.addAll(rest);
+        } else if (replacements.stream().allMatch(replacement -> replacement.successor() != null)) {
+            List<Node> found = named(rest, hostname);
+            if (found.isEmpty()) {
+                found = rest.stream()
+                        .filter(node ->
+                                ownBackup ? backup.state().nodes().size() == 2 : node.getRole() == NodeRole.MANAGER)
+                        .toList();
+            }
+            Stream.ofNullable(only(found)).forEach(lost::addFirst);
         }
-        if (found.size() == 1 || ownBackup) {
-            return found.size() == 1 ? found.getFirst() : null;
+        if (lost.isEmpty() && !ownBackup) {
+            throw new IOException(
+                    "choose the lost node whose apps this machine gets with --replace; the backup has " + names);
         }
-        throw new IOException("choose the lost node whose apps this machine gets with --replace; the backup has "
-                + others.stream().map(DisplayFormat::name).sorted().collect(Collectors.joining(", ")));
     }
 
-    /** Returns null if an earlier run has replaced it. */
-    @Nullable
-    Node lostNode() {
-        return lost;
+    static List<Node> named(List<Node> nodes, String reference) {
+        return nodes.stream()
+                .filter(node -> List.of(node.getId(), DisplayFormat.name(node)).contains(reference))
+                .toList();
+    }
+
+    /** A machine that was reinstalled has several nodes, of which one was ready. */
+    private static @Nullable Node only(List<Node> nodes) {
+        List<Node> found = nodes.stream()
+                .filter(node -> nodes.size() == 1 || node.getStatus().getState() == NodeStatus.State.READY)
+                .toList();
+        return found.size() == 1 ? found.getFirst() : null;
+    }
+
+    /**
+     * Returns the nodes that this machine replaces, first the one whose settings it gets; none after an earlier run.
+     */
+    List<Node> lostNodes() {
+        return List.copyOf(lost);
+    }
+
+    /** Returns the names or IDs of the new nodes, by the IDs of the lost ones. */
+    Map<String, String> replacements(String ownId) {
+        Map<String, String> replacements = new HashMap<>();
+        lost.forEach(node -> replacements.put(node.getId(), ownId));
+        successors.forEach((node, successor) -> replacements.put(node.getId(), successor));
+        return replacements;
+    }
+
+    /** Returns the state to restore. The cluster would wait for a worker to reconnect, unless it is marked as down. */
+    StateBackup backup() {
+        ClusterState state = backup.state();
+        for (Node node :
+                Stream.concat(lost.stream(), successors.keySet().stream()).toList()) {
+            if (node.getRole() == NodeRole.WORKER) {
+                Node.Builder down = node.toBuilder();
+                down.getStatusBuilder().setState(NodeStatus.State.DOWN);
+                state = StateExport.withObject(state, Kind.NODE, node.getId(), down.build());
+            }
+        }
+        return new StateBackup(backup.header(), state);
+    }
+
+    boolean isRehearsal() {
+        return rehearsal;
     }
 
     boolean isPartial() {
@@ -112,8 +175,9 @@ final class RecoveryPlan {
     /** Returns the networks of the projects that come to this machine, now or later. */
     List<ProjectBackup.Network> networks() {
         return backups().getProjectsList().stream()
-                .filter(project ->
-                        lost != null && project.getNodeId().equals(lost.getId()) && wasUp(backup.state(), project))
+                .filter(project -> !rehearsal
+                        && lost.stream().anyMatch(node -> node.getId().equals(project.getNodeId()))
+                        && wasUp(backup.state(), project))
                 .flatMap(project -> project.getNetworksList().stream())
                 .distinct()
                 .toList();
@@ -149,29 +213,36 @@ final class RecoveryPlan {
         }
         unsaved().forEach(project -> notes.add("Project " + project + " has no backup."));
 
-        List<String> lines = new ArrayList<>(List.of("The repository has a backup of " + backup.origin(), ""));
-        lines.addAll(TextTable.lines(rows));
-        lines.add("");
+        if (rehearsal && backups().getProjectsCount() > 0) {
+            notes.add("A rehearsal runs no project; try each on the real cluster with: skep backup drill NAME");
+        }
+
+        List<String> lines = new ArrayList<>(List.of("Backup of " + backup.origin(), ""));
+        if (rows.size() > 1) {
+            lines.addAll(TextTable.lines(rows));
+            lines.add("");
+        }
         lines.addAll(notes);
-        if (lost != null) {
-            lines.add("This machine replaces node " + DisplayFormat.name(lost)
+        successors.forEach(
+                (node, successor) -> lines.add(successor + " replaces node " + DisplayFormat.name(node) + "."));
+        if (!lost.isEmpty()) {
+            lines.add("This machine replaces " + (lost.size() == 1 ? "node " : "the nodes ")
+                    + lost.stream().map(DisplayFormat::name).collect(Collectors.joining(", "))
                     + (isPartial() ? ", for now only with " + String.join(", ", selected) : "") + ".");
         }
         return lines;
     }
 
-    /** Returns the lost node's projects that have no backup. */
+    /** Returns the lost nodes' projects that have no backup. */
     List<String> unsaved() {
-        Node node = lost;
-        return node == null
-                ? List.of()
-                : node.getDescription().getProjects().getProjectsList().stream()
+        return lost.stream()
+                .flatMap(node -> node.getDescription().getProjects().getProjectsList().stream()
                         .map(ReportedProject::getName)
                         .filter(name -> backups().getProjectsList().stream()
                                 .noneMatch(saved -> saved.getNodeId().equals(node.getId())
                                         && saved.getName().equals(name)
-                                        && saved.getOutcome().hasSucceededAt()))
-                        .toList();
+                                        && saved.getOutcome().hasSucceededAt())))
+                .toList();
     }
 
     private static String time(Timestamp time) {

@@ -39,8 +39,8 @@ final class StateDownload {
     }
 
     /** @param clusterId empty if the repository has only one cluster */
-    static byte[] fromRepository(ApiClient node, RepositoryAccess repository, String clusterId, @Nullable Instant at)
-            throws IOException {
+    static StateBackup fromRepository(
+            ApiClient node, RepositoryAccess repository, String clusterId, @Nullable Instant at) throws IOException {
         StateFetchRequest request = new StateFetchRequest(repository, clusterId, at == null ? "" : at.toString());
         byte[] encrypted =
                 node.download(ApiRequest.of(BackupRoutes.FETCH_STATE.at().withBody(request)));
@@ -51,6 +51,6 @@ final class StateDownload {
                     "this password opens the repository, but not the cluster state in it; use the one that"
                             + " \"skep backup configure\" had at the time of the backup");
         }
-        return content;
+        return StateBackup.decode(new ByteArrayInputStream(content));
     }
 }

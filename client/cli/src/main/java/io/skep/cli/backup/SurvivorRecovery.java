@@ -122,7 +122,7 @@ final class SurvivorRecovery {
     private void loadFromRepository(@Nullable RepositoryAccess repository) {
         ClusterRestore restore = new ClusterRestore(
                 api, terminal, new RestoredState.Query(false, false, false, "", "", "", ""), plan.backup(), repository);
-        restore.resume();
+        restore.restoreImages();
         try {
             restore.finish();
         } catch (IOException e) {
@@ -188,9 +188,15 @@ final class SurvivorRecovery {
         ProjectRecovery projects = new ProjectRecovery(api, terminal, null, failures);
         projects.prepare(targets, existing);
         try {
-            new LostNodeRestore(api, terminal, replacements, null, null)
-                    .forSurvivor(plan::includes, volumes, existing)
-                    .run(Duration.ZERO);
+            LostNodeRestore restore = new LostNodeRestore(
+                    api,
+                    terminal,
+                    replacements,
+                    LostNodeRestore.Scope.ofTakeover(plan::includes, volumes),
+                    existing,
+                    null);
+            var _ = restore.replaceJoined();
+            restore.finish();
         } catch (ApiExchange.UnreachableException e) {
             throw e;
         } catch (IOException e) {

@@ -60,8 +60,7 @@ record SurvivorState(
         }
         RepositoryAccess repository = options.ask(terminal);
         installer.install();
-        byte[] content = StateDownload.fromRepository(api, repository, status.clusterId(), null);
-        StateBackup saved = StateBackup.decode(new ByteArrayInputStream(content));
+        StateBackup saved = StateDownload.fromRepository(api, repository, status.clusterId(), null);
         return new SurvivorState(nodeId, status, ArrivedProjects.apply(api, saved, nodeId, status), repository);
     }
 

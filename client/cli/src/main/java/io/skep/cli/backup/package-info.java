@@ -1,4 +1,4 @@
-/** {@code skep backup}: backups and the restore of a cluster. */
+/** {@code skep backup} and {@code skep recover}. */
 @NullMarked
 package io.skep.cli.backup;
 

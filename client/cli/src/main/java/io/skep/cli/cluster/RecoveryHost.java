@@ -116,11 +116,16 @@ public final class RecoveryHost {
                     && !facts.machine().missingPackages().contains("restic")) {
                 return;
             } else if (!confirmed) {
-                progress.note("To read the repository, Skep and restic are installed on "
+                progress.note("To read the backup, Skep and restic are installed on "
                         + facts.machine().hostname() + ".");
                 Confirmation.require(terminal, "nothing was installed");
             }
             provision(Provisioner::installMissing);
+        }
+
+        /** Returns the address that the machine would advertise in a new cluster. */
+        public String address() throws IOException {
+            return provision((_, plan) -> plan.hosts().getFirst().address());
         }
 
         /**
@@ -141,7 +146,7 @@ public final class RecoveryHost {
             RecoveryInventory recovery = new RecoveryInventory(ownerFiles, KnownClusters.of(terminal)::directory);
             api.close();
             if (!recovery.exists()) {
-                return provision((_, plan) -> plan.hosts().getFirst().address());
+                return address();
             }
             inventory = recovery.writeKeys(named, lostName, lostAddress, advertise);
             String address = provision((provisioner, plan) -> {

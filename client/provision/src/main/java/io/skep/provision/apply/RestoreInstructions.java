@@ -13,7 +13,7 @@ final class RestoreInstructions {
 
     static String text(Inventory inventory, HostPlan manager, ClusterDirectory directory) throws IOException {
         return manager.host().name()
-                + " is ready. Restore the cluster state, and then apply again:\n  skep backup restore "
+                + " is ready. Restore the cluster, and then apply again:\n  skep recover "
                 + source(inventory, directory) + " --context " + inventory.name() + " --advertise-addr "
                 + manager.address()
                 + "\n  skep cluster apply\nAll changes since that backup are lost; --dry-run previews the restore."
@@ -37,8 +37,9 @@ final class RestoreInstructions {
         }
         Path file = directory.latestBackup();
         return file == null
-                ? "BACKUP-FILE --identity KEY-FILE"
-                : quote(file) + " --identity " + quote(directory.path().resolve(ClusterDirectory.BACKUP_KEY));
+                ? "--backup-file BACKUP-FILE --identity KEY-FILE"
+                : "--backup-file " + quote(file) + " --identity "
+                        + quote(directory.path().resolve(ClusterDirectory.BACKUP_KEY));
     }
 
     private static String fileOption(String option, Inventory.BackupTarget backup, String key) {

@@ -1,12 +1,12 @@
 package io.skep.control.model;
 
+import io.skep.apitypes.backup.RestoredState;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
 
 /** A cluster that was restored to test a backup. The real one may still run, so it must affect nothing outside. */
 public final class Rehearsal {
-    /** No node meets it at first. It holds back the services whose storage or address is the real cluster's too. */
-    public static final String CONSTRAINT = "node.labels.rehearsal.external==allowed";
+    public static final String CONSTRAINT = RestoredState.REHEARSAL_CONSTRAINT;
 
     private Rehearsal() {}
 

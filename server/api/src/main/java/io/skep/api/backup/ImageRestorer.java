@@ -34,7 +34,10 @@ final class ImageRestorer {
     RestoredParts restore(RestoredParts.ImageRequest request) throws IOException, InterruptedException {
         List<String> restored = new ArrayList<>();
         List<String> warnings = new ArrayList<>();
-        try (Restic restic = new Restic(BackupSettingsJson.repository(request.repository()), directories)) {
+        BackupRepository repository = BackupSettingsJson.repository(request.repository()).toBuilder()
+                .setReadOnly(request.rehearsal())
+                .build();
+        try (Restic restic = new Restic(repository, directories)) {
             List<ResticSnapshot> snapshots = List.of();
             for (RestoredParts.Image image : request.images()) {
                 String failure = "image " + UpdatedImages.shortName(image.reference()) + " is not restored: ";

@@ -177,7 +177,9 @@ public final class RepositoryEndpoints {
         boolean created = false;
         List<String> warnings = new ArrayList<>();
         if (in.repository() != null) {
-            BackupRepository repository = BackupSettingsJson.repository(in.repository());
+            BackupRepository repository = BackupSettingsJson.repository(in.repository()).toBuilder()
+                    .setReadOnly(Rehearsal.isActive(cluster.localState()))
+                    .build();
             RepositorySetup setup = new RepositorySetup(directories);
             RepositorySetup.Prepared prepared = setup.prepare(repository, settings.getRepository());
             settings.setPassword(repository.getPassword()).setRepository(prepared.forNodes());

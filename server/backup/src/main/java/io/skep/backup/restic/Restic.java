@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -52,6 +53,7 @@ public final class Restic implements AutoCloseable {
     private static final int LISTING_RESTARTS_MAX = 3;
     private static final int IDS_PER_COMMAND = 500;
     private static final int INCOMPLETE_SNAPSHOT = 3;
+    private static final Set<String> READING_COMMANDS = Set.of("cat", "dump", "ls", "restore", "snapshots", "stats");
     private static final Pattern SNAPSHOT_SAVED = Pattern.compile("snapshot ([0-9a-f]{8,64}) saved");
 
     private static final Pattern PROGRESS = Pattern.compile("\\[[0-9:]+] .*?([0-9]+ files [0-9.]+ \\w+), total .*");
@@ -256,7 +258,7 @@ public final class Restic implements AutoCloseable {
         return save(command, TRANSFER_TIMEOUT);
     }
 
-    private ProcessBuilder backupCommand(String clusterId, String tags) {
+    private ProcessBuilder backupCommand(String clusterId, String tags) throws ResticException {
         // Without --json, with which restic 0.14 omits the cause of most errors about a file.
         return command(List.of("backup", "--host", ResticSnapshot.HOST_PREFIX + clusterId, "--tag", tags));
     }
@@ -500,9 +502,16 @@ public final class Restic implements AutoCloseable {
                 .withStallLimit(stallLimit);
     }
 
-    private ProcessBuilder command(List<String> arguments) {
+    private ProcessBuilder command(List<String> arguments) throws ResticException {
         List<String> words = new ArrayList<>(List.of("restic"));
         words.addAll(options);
+        if (repository.getReadOnly()) {
+            if (!READING_COMMANDS.contains(arguments.getFirst())) {
+                throw new ResticException("a rehearsal only reads the repository, and so cannot run \"restic "
+                        + arguments.getFirst() + "\"; use the repository that the real cluster writes to");
+            }
+            words.add("--no-lock");
+        }
         words.addAll(arguments);
         ProcessBuilder command = new ProcessBuilder(words);
         command.environment().keySet().removeIf(name -> name.matches("(RESTIC|AWS|MINIO)_.*|NOTIFY_SOCKET"));

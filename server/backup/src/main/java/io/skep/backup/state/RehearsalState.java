@@ -62,7 +62,11 @@ public final class RehearsalState {
             cluster.getProxyIssuersBuilder().clearAcme().clearAccount();
         }
         if (real.getBackups().hasSettings()) {
-            cluster.getBackupsBuilder().getSettingsBuilder().setIntervalSeconds(0);
+            cluster.getBackupsBuilder()
+                    .getSettingsBuilder()
+                    .setIntervalSeconds(0)
+                    .getRepositoryBuilder()
+                    .setReadOnly(true);
         }
         // With another CA, neither cluster accepts the nodes of the other, whatever names and addresses lead there.
         RootCertificateAuthority authority = RootCertificateAuthority.create(now);

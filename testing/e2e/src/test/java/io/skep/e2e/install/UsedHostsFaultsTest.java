@@ -150,7 +150,7 @@ final class UsedHostsFaultsTest {
         laptop.apply(0, "--prepare-restore")
                 .lines()
                 .filter(line -> line.startsWith("  skep "))
-                .forEach(command -> laptop.run(0, command));
+                .forEach(command -> laptop.run(0, command.replace("skep recover", "skep recover --yes")));
 
         assertThat(laptop.nodes()).containsExactly("uhr1 Ready manager", "uhr2 Ready");
         assertThat(worker.shell(task).expect()).isEqualTo(pid);

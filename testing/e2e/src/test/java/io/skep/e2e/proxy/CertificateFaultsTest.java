@@ -64,9 +64,10 @@ class CertificateFaultsTest {
             cluster.swarm().managers().forEach(LabHost::powerOff);
             LabHost restored = cluster.start(4);
             restored.skep(
-                            "backup",
-                            "restore",
-                            acme.file("backup.age"),
+                            "recover",
+                            "--yes",
+                            "--replace=" + leader.name(),
+                            "--backup-file=" + acme.file("backup.age"),
                             passphrase,
                             "--advertise-addr",
                             restored.address())

@@ -157,15 +157,13 @@ class BackupContentTest {
         Await.untilPrints(() -> host.docker("volume", "rm", "--force", "shop_data"), "shop_data");
 
         assertThat(warnings(
-                        "backup",
-                        "restore",
+                        "recover",
+                        "--yes",
                         "--repository=" + repository,
                         "--password-file=" + password,
                         "--advertise-addr=" + host.address(),
-                        "--wait-for-workers=0",
-                        "--volumes"))
+                        "--wait-for-workers=0"))
                 .contains("is suspect: it is empty; for the last sound backup, use --at", "any dump in it is older");
-        host.skep("node", "rm", host.name()).expect();
         assertThat(host.skep("status").out()).contains("skep backup accept shop_data");
         assertThat(host.skep("backup", "ls").expect()).contains("(suspect: it is empty", "(kept:", "(rejected:");
 

@@ -276,16 +276,17 @@ class BackupRestoreTest {
 
         byte[] bytes = Files.readAllBytes(backup);
         Path cut = Files.write(lab.state().resolve("cut.age"), Arrays.copyOf(bytes, bytes.length - 1));
-        assertFails(second.skep("restore", cut.toString(), "-i", key), "truncated");
-        assertFails(second.skep("restore", backup.toString(), "-i", otherKey), "wrong key");
-        assertThat(second.skep("restore", backup.toString(), "-i", key, "--dry-run")
+        assertFails(second.skep("recover", "--backup-file=" + cut, "-i", key), "truncated");
+        assertFails(second.skep("recover", "--backup-file=" + backup, "-i", otherKey), "wrong key");
+        assertThat(second.skep("recover", "--backup-file=" + backup, "-i", key, "--dry-run")
                         .expect())
                 .contains("create service web", "for worker " + worker.name() + ", which keeps 2 tasks");
         assertThat(second.docker("info", "--format", "{{.Swarm.LocalNodeState}}")
                         .expect())
                 .isEqualTo("inactive");
 
-        assertThat(second.skep("restore", backup.toString(), "-i", key).expect())
+        assertThat(second.skep("recover", "--yes", "--backup-file=" + backup, "-i", key)
+                        .expect())
                 .contains("Restored the registry's images", "Restored the shipped files");
 
         second.awaitPage("8080/token", "s3cr3t-value");
@@ -296,7 +297,7 @@ class BackupRestoreTest {
                 () -> swarm.nodes(second).toString());
         assertThat(worker.docker("ps", "-q").lines()).isEqualTo(containers);
         assertThat(second.docker("service", "ps", "-q", "web").expect()).isEqualTo(tasks);
-        second.docker("node", "rm", first.name()).expect();
+        assertThat(second.docker("node", "ls").expect()).doesNotContain(first.name());
     }
 
     @Test
@@ -350,6 +351,10 @@ class BackupRestoreTest {
     @Test
     @Order(7)
     void theManualRestoresEverythingAfterTheLossOfAllNodes() throws IOException {
+        // One manager will replace both nodes, and get their labels.
+        second.docker("node", "update", "--label-rm=database", "self").expect();
+        second.docker("service", "update", "--quiet", "--constraint-rm=node.role==worker", "web")
+                .expect();
         List<String> rows = database.rows(database.awaitWrite(second));
         String definitions = definitions(second);
         second.skep("backup", "configure", "--every=10s").expect();
@@ -359,10 +364,10 @@ class BackupRestoreTest {
         // The hosts share one file system.
         Files.move(bound.getParent(), lab.state().resolve("lost"));
 
-        for (String command : ManualPage.commands("operations/backup.md", "### Step by step")) {
+        for (String command : ManualPage.commands("operations/backup.md", "### Several machines")) {
             String local = command.replace("/mnt/backup/skep", repository.toString())
                     .replace("192.168.1.11", third.address())
-                    .replace("--volumes", "--volumes --replace=" + worker.name() + "=" + third.name());
+                    .replace("pi-4=oak", worker.name() + "=" + third.name());
             // It runs restic about twenty times.
             Shell.run(
                             Shell.COMMAND_TIMEOUT.multipliedBy(3),
@@ -375,8 +380,7 @@ class BackupRestoreTest {
         assertThat(database.awaitWrite(third)).isSameAs(third);
         assertThat(database.rows(third)).containsAll(rows);
         Await.untilPrintsOnly(() -> inNotes(third, PRINT_NOTES), "a b");
-        third.docker("service", "update", "--detach", "--image=" + IMAGE, "--constraint-rm=node.role==worker", "web")
-                .expect();
+        third.docker("service", "update", "--detach", "--image=" + IMAGE, "web").expect();
         third.awaitPage("8080/token", "s3cr3t-value");
 
         // No node has had these files in a volume.

@@ -1,5 +1,7 @@
 package io.skep.e2e.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.skep.common.volume.OldDataAdvice;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
@@ -146,8 +148,17 @@ final class DataFaults {
                     LabSwarm.SOON,
                     () -> manager.docker("swarm", "leave", "--force").err().contains("not part of a swarm"),
                     manager::diagnostics);
-            manager.skep("restore", file, passphrase, "--advertise-addr", manager.address())
-                    .expect();
+            // Other faults may keep the app from answering.
+            assertThat(manager.skep(
+                                    "recover",
+                                    "--yes",
+                                    "--timeout=1s",
+                                    "--backup-file=" + file,
+                                    passphrase,
+                                    "--advertise-addr",
+                                    manager.address())
+                            .out())
+                    .contains("is now the only manager");
             manager.docker("node", "update", "--availability=drain", "self");
             for (String lost : manager.docker("node", "ls", "--format={{.ID}} {{.Hostname}} {{.Status}}")
                     .lines()) {

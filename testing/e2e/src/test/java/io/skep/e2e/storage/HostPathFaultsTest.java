@@ -175,9 +175,10 @@ class HostPathFaultsTest {
         manager.docker("swarm", "leave", "--force").expect();
 
         manager.skep(
-                        "backup",
-                        "restore",
-                        file,
+                        "recover",
+                        "--yes",
+                        "--existing=keep",
+                        "--backup-file=" + file,
                         passphrase,
                         "--advertise-addr",
                         manager.address(),

@@ -48,11 +48,11 @@ class RestoreWithDockerWorkerTest {
         lost.powerOff();
         lost.disconnect();
 
-        restored.skep("restore", backup, passphrase, "--advertise-addr", restored.address())
-                .expect();
         restored.exec("ip", "address", "add", oldAddress, "dev", "eth0").expect();
         // In place of waiting for the entry with the lost host's MAC address to expire.
         worker.exec("ip", "neighbour", "flush", "all").expect();
+        restored.skep("recover", "--yes", "--backup-file=" + backup, passphrase, "--advertise-addr", restored.address())
+                .expect();
 
         Await.until(
                 "the worker has reconnected, and knows the new address",

@@ -38,7 +38,8 @@ class SpareHostRestoreTest {
     private final LabHost spare = lab.add(2);
     private final String floating = lab.net() + ".200";
     private final Path project = lab.state().resolve("shop");
-    private final String repository = "--repository=" + lab.state().resolve("repository");
+    private final Path repositoryRoot = lab.state().resolve("repository");
+    private final String repository = "--repository=" + repositoryRoot;
     private final Path password = lab.state().resolve("password");
     private final Set<String> heartbeatSenders = ConcurrentHashMap.newKeySet();
     private final HttpServer monitor = HttpServer.create();
@@ -49,8 +50,8 @@ class SpareHostRestoreTest {
     void backUp() throws IOException {
         for (LabHost host : lab.hosts()) {
             host.startWithContainers(List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"));
-            host.load(lab.image());
         }
+        real.load(lab.image());
         monitor.bind(new InetSocketAddress(lab.gateway(), 0), 0);
         monitor.createContext("/", exchange -> {
             heartbeatSenders.add(exchange.getRemoteAddress().getAddress().getHostAddress());
@@ -68,7 +69,7 @@ class SpareHostRestoreTest {
                 .expect();
         awaitInTask(real, "echo order >/data/rows; echo $VERSION", "1");
         Files.writeString(password, "password");
-        real.skep("backup", "configure", repository, "--password-file=" + password)
+        real.skep("backup", "configure", repository, "--password-file=" + password, "--every=0")
                 .expect();
         real.skep("backup", "run").expect();
         commit(2);
@@ -107,23 +108,35 @@ class SpareHostRestoreTest {
 
     private Shell.Result restore(LabHost host, String... options) {
         List<String> command = new ArrayList<>(List.of(
-                "backup",
-                "restore",
-                repository,
-                "--password-file=" + password,
-                "--advertise-addr=" + host.address(),
-                "--volumes"));
+                "recover", "--yes", repository, "--password-file=" + password, "--advertise-addr=" + host.address()));
         command.addAll(List.of(options));
         return host.skep(command.toArray(String[]::new));
     }
 
+    /** A directory's time also shows a lock that was taken and released. */
+    private List<String> repositoryTree() {
+        return Shell.run(
+                        "sh",
+                        "-ec",
+                        "cd " + repositoryRoot
+                                + "; find . -printf '%p %m %T@ %C@\\n' -type f -exec sha256sum {} + | sort")
+                .lines();
+    }
+
     @Test
     @Order(1)
-    void aRehearsalLeavesTheRunningClusterAlone() {
+    void aRehearsalLeavesTheRunningClusterAndItsRepositoryAlone() {
+        List<String> tree = repositoryTree();
+        assertThat(tree).anyMatch(line -> line.startsWith("./locks "));
+        assertThat(restore(spare).expectFailure()).contains("the cluster still runs");
         assertThat(restore(real, "--rehearsal").expectFailure()).contains("this node manages the real cluster");
 
         assertThat(restore(spare, "--rehearsal").expect())
-                .contains("leave out the floating address", "manager of a rehearsal", "Restored volume shop_data");
+                .contains(
+                        "leave out the floating address",
+                        "manager of a rehearsal",
+                        "Restored image bb:1",
+                        "Restored volume shop_data");
 
         awaitInTask(spare, "echo $VERSION $(cat /data/rows)", "1 order");
         assertThat(spare.skep("status").out()).contains("this cluster is a rehearsal of a restore");
@@ -132,6 +145,13 @@ class SpareHostRestoreTest {
         assertThat(spare.skep("backup", "run").expectFailure()).contains("is a rehearsal");
         assertThat(spare.skep("backup", "configure", "--every=1h").expectFailure())
                 .contains("is a rehearsal");
+        Path other = lab.state().resolve("other");
+        assertThat(spare.skep("backup", "configure", "--repository=" + other, "--password-file=" + password)
+                        .expectFailure())
+                .contains("a rehearsal only reads the repository");
+        assertThat(other).doesNotExist();
+        assertThat(restore(spare, "--rehearsal").expect()).contains("only what is missing is restored");
+        assertThat(repositoryTree()).isEqualTo(tree);
         assertThat(heartbeatSenders).isNotEmpty().doesNotContain(spare.address());
         real.skep("status").expect();
     }

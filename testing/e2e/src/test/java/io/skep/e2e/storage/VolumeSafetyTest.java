@@ -232,8 +232,17 @@ class VolumeSafetyTest {
         second.kill();
         second.exec("truncate", "--size=0", record).expect();
         manager.docker("swarm", "leave", "--force").expect();
-        manager.skep("restore", backup, "-i", key, "--advertise-addr", manager.address())
-                .expect();
+        assertThat(manager.skep(
+                                "recover",
+                                "--yes",
+                                "--timeout=5s",
+                                "--backup-file=" + backup,
+                                "-i",
+                                key,
+                                "--advertise-addr",
+                                manager.address())
+                        .expectFailure())
+                .contains("the cluster is restored, but not all of its apps answer");
 
         awaitError("db", "node " + second.name() + " may have a newer copy of volume data");
         assertThat(manager.skep("volume", "ls").expect()).containsPattern("data +pinned +safe2 +unconfirmed");

@@ -52,9 +52,8 @@ class WholeAppRestoreTest {
         assertThat(shop.sh(lost, ShopServer.DESCRIBE)).isEqualTo(files);
 
         LabHost fresh = shop.replace(lost);
-        String restore =
-                "skep backup restore --repository $RESTIC_REPOSITORY --advertise-addr %s --volumes --replace %s=%s"
-                        .formatted(fresh.address(), lost.name(), fresh.name());
+        String restore = "skep recover --yes --repository $RESTIC_REPOSITORY --advertise-addr %s --replace %s=%s"
+                .formatted(fresh.address(), lost.name(), fresh.name());
         assertThat(shop.sh(fresh, restore)).doesNotContain("WARNING");
 
         assertThat(ShopServer.rowsAtStart(fresh)).isBetween(before + 1, after);

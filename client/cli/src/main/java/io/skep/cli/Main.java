@@ -27,9 +27,7 @@ import io.skep.cli.node.NodeCommand;
 import io.skep.cli.node.RebalanceCommand;
 import io.skep.cli.node.SwarmCommand;
 import io.skep.cli.notify.NotifyCommand;
-import io.skep.cli.protect.StackFailbackCommand;
-import io.skep.cli.protect.StackFailoverCommand;
-import io.skep.cli.protect.StackProtectCommand;
+import io.skep.cli.protect.AppProtectionCommands;
 import io.skep.cli.proxy.ProxyCommand;
 import io.skep.cli.ps.PsCommand;
 import io.skep.cli.registry.RegistryCommand;
@@ -52,6 +50,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -144,7 +143,8 @@ public final class Main implements Runnable {
         all.put("user", () -> UserCommand.commandLine(terminal));
         all.put("access", () -> AccessCommand.commandLine(terminal));
         all.put("address", () -> AddressCommand.commandLine(terminal));
-        all.put("app", () -> AppCommand.commandLine(raw, words -> run(raw, words.toArray(String[]::new))));
+        ToIntFunction<List<String>> skep = words -> run(raw, words.toArray(String[]::new));
+        all.put("app", () -> AppProtectionCommands.addTo(AppCommand.commandLine(raw, skep), raw.escaping(), skep));
         all.put("backup", () -> BackupCommand.commandLine(terminal));
         all.put("certs", () -> CertsCommand.commandLine(terminal));
         all.put("cluster", () -> ClusterCommand.commandLine(raw));
@@ -180,12 +180,7 @@ public final class Main implements Runnable {
         all.put("service", () -> ServiceCommand.commandLine(terminal));
         all.put("swarm", () -> SwarmCommand.commandLine(terminal));
         all.put("top", () -> new CommandLine(new TopCommand(raw)));
-        all.put(
-                "stack",
-                () -> StackCommand.commandLine(terminal)
-                        .addSubcommand(new StackProtectCommand(terminal))
-                        .addSubcommand(new StackFailoverCommand(terminal))
-                        .addSubcommand(new StackFailbackCommand(terminal)));
+        all.put("stack", () -> StackCommand.commandLine(terminal));
         all.put("update", () -> ImageUpdateCommand.commandLine(terminal));
         all.put("volume", () -> VolumeCommand.commandLine(terminal));
         all.put("why", () -> new CommandLine(new WhyCommand(terminal, ProjectOptions::reference)));

@@ -52,10 +52,6 @@ class FixButtonsTest {
             "skep proxy retry '*.example.com'",
             "skep service update --force web",
             "skep service update --reserve-memory SIZE --reserve-cpu CPUS --generic-resource-rm gpu web",
-            "skep stack failback shop",
-            "skep stack failover shop --node-is-off",
-            "skep stack protect shop --method periodic --accept-loss 5m",
-            "skep stack protect shop --off",
             "skep stack rollback shop --abandon",
             "skep stack rollback shop --to 2 --data",
             "skep update run web --retry",
@@ -102,7 +98,6 @@ class FixButtonsTest {
             node rm elm | data_on_node [elm]
             service update --limit-memory SIZE --force web | container_files [web]
             service update --label-add io.skep.backup.disposable=/cache web | backups_of_path [web] /cache
-            stack failover shop | writes_since_copy [shop]
             stack rollback shop --to 2 --data | writes_since_deployment [shop]
             stack rm shop --volumes | deleted [shop]
             stack sync --force shop | manual_changes [shop]

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param standby the name or ID of the node for the copies
  * @param standbyDir the directory on that node for periodic copies
  * @param acceptLoss a periodic copy of at most this age takes over unattended; {@code never} is the default
- * @param pause when a node that is cut off pauses the writers of periodically copied data: {@code always}, the default,
- *     or {@code unattended}, for only with an accepted loss; needs feature level 8
+ * @param pause when a node that is cut off pauses the writers of periodically copied data: {@code always}, or by
+ *     default {@code unattended}, for only with an accepted loss
  * @param project only for a project: without it, a protection that is on keeps its approval
  */
 public record ProtectionRequest(

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A failover or failback that has begun, or the plan for one. Follow it in the replication of its volumes.
  *
- * @param moves one for each node that the stack's periodically copied data leaves
+ * @param moves one for each part of the app's data that changes its node
  * @param services the services that the app needs
  */
 public record StackTakeover(List<Move> moves, List<String> services) {

@@ -38,10 +38,8 @@ public final class StackLabels {
         return (isProject(key) ? "project " : key.startsWith(SINGLE_SERVICE) ? "service " : "stack ") + appName(key);
     }
 
-    /** Returns a command such as {@code skep stack failover NAME}, or that of {@code skep app} for a project. */
+    /** Returns a command such as {@code skep app failover NAME}. */
     public static String command(String verb, String key) {
-        return isProject(key)
-                ? "skep app " + verb + " " + appName(key)
-                : "skep stack " + verb + " " + ShellWords.quote(key);
+        return "skep app " + verb + " " + (isProject(key) ? appName(key) : ShellWords.quote(key));
     }
 }

@@ -33,10 +33,6 @@ public final class AppCommand implements Runnable {
                 .addSubcommand(new AppLifecycleCommand.Stop(terminal, skep))
                 .addSubcommand(new AppLifecycleCommand.Restart(terminal, skep))
                 .addSubcommand(new AppRestoreCommand(terminal))
-                .addSubcommand(new AppProtectionCommands.Protect(terminal))
-                .addSubcommand(new AppProtectionCommands.FailOver(terminal))
-                .addSubcommand(new AppProtectionCommands.FailBack(terminal))
-                .addSubcommand(new AppMoveCommand(terminal, skep))
                 .addSubcommand(new AppNameCommand(terminal))
                 .addSubcommand(new AppProbeCommand(terminal))
                 .addSubcommand(new AppPolicyCommand(terminal));

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The app that a user has named. */
-sealed interface NamedApp {
+public sealed interface NamedApp {
     String HELP = "A stack, a project, or NODE/PROJECT";
 
     record OfProject(ProjectSummary project) implements NamedApp {}

@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The plan of {@code skep stack protect}, as lines. */
+/** The plan of {@code skep app protect}, as lines. */
 final class ProtectionPlanText {
     private final ProtectionDetails plan;
     private final List<String> converted;
@@ -71,7 +71,7 @@ final class ProtectionPlanText {
         }
         lines.addAll(
                 data.isEmpty()
-                        ? List.of("Stack " + plan.stack() + " has no data to copy yet.")
+                        ? List.of(ProtectedApp.subject(plan.stack()) + " has no data to copy yet.")
                         : TextTable.lines(rows));
         lines.add("");
     }
@@ -133,6 +133,11 @@ final class ProtectionPlanText {
         }
         converted.forEach(path ->
                 add("Converts", path + " into a volume. The directory keeps its files, but is then no longer live"));
+        if (!converted.isEmpty()) {
+            add(
+                    "Note",
+                    "once the app writes to no directory, all its volumes can be synchronous, which restarts their tasks");
+        }
         periodic.stream()
                 .filter(item -> !item.database().isEmpty()
                         && !item.hostPath().isEmpty()
@@ -141,7 +146,8 @@ final class ProtectionPlanText {
                         "Database",
                         item.hostPath() + " has " + item.database()
                                 + " data. To lose none of its writes, make it a synchronous volume with --convert "
-                                + ShellWords.quote(item.hostPath()) + "; the directory is then no longer live"));
+                                + ShellWords.quote(item.hostPath())
+                                + ", like each other directory that the app writes; they are then no longer live"));
     }
 
     private void addCost(String standby, List<Data> items) {

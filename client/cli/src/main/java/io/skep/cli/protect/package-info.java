@@ -1,4 +1,4 @@
-/** The subcommands of {@code skep stack} that work on all its volumes: protect, failover and failback. */
+/** The subcommands of {@code skep app} that work on all its data: protect, failover, failback and move. */
 @NullMarked
 package io.skep.cli.protect;
 

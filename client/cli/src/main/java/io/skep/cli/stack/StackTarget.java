@@ -41,7 +41,7 @@ public final class StackTarget {
         return name != null ? name : ofDirectory(terminal, daemon);
     }
 
-    static String ofDirectory(CommandContext terminal, DaemonClient daemon) throws IOException {
+    public static String ofDirectory(CommandContext terminal, DaemonClient daemon) throws IOException {
         StackFileOptions files = new StackFileOptions();
         // The files are checked first, so that the error of an unreachable cluster is not taken for theirs.
         requireValid(files, terminal);

@@ -1,8 +1,6 @@
 package io.skep.cli.volume;
 
 import io.skep.apitypes.volume.ProtectionRequest;
-import io.skep.http.ApiClient;
-import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +33,7 @@ public final class PeriodicOptions {
             names = "--pause",
             paramLabel = "WHEN",
             description =
-                    "When a node that is cut off pauses the app: always, or unattended, for only with --accept-loss (default: unattended for skep app protect, otherwise always)")
+                    "When a node that is cut off pauses the app: always, or unattended, for only with --accept-loss (default: unattended)")
     private @Nullable String pause;
 
     private ProtectionRequest.@Nullable Project project;
@@ -61,7 +59,7 @@ public final class PeriodicOptions {
         pause = Objects.requireNonNullElse(pause, "unattended");
     }
 
-    public ProtectionRequest request(ApiClient api, @Nullable String method) throws IOException {
+    public ProtectionRequest request(@Nullable String method) {
         return new ProtectionRequest(method, every, standby, directory, acceptedLoss, pause, project);
     }
 }

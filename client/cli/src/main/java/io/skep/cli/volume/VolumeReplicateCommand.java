@@ -42,9 +42,9 @@ import picocli.CommandLine.Spec;
             "Keep a synchronous copy of pinned volumes on a second node, which takes over if theirs is lost.",
             "The data is copied while the tasks run, and they stop only for the last changes. The command returns when"
                     + " the standby is in sync. The work continues if it is interrupted; repeat it to follow again.",
-            "Periodic copies also work without DRBD, and for host paths. To cover a whole app, use skep stack protect."
+            "Periodic copies also work without DRBD, and for host paths. To cover a whole app, use skep app protect."
         },
-        footer = "skep volume replicate --stack shop",
+        footer = "skep volume replicate orders_data",
         mixinStandardHelpOptions = true)
 final class VolumeReplicateCommand implements Callable<Integer>, MayLoseData {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
@@ -60,7 +60,10 @@ final class VolumeReplicateCommand implements Callable<Integer>, MayLoseData {
     @Parameters(paramLabel = "NAME", arity = "0..*", description = "Volume names")
     private List<String> names = new ArrayList<>();
 
-    @Option(names = "--stack", paramLabel = "STACK", description = "All pinned volumes that the stack's services mount")
+    @Option(
+            names = "--stack",
+            paramLabel = "STACK",
+            description = "All of the stack's volumes, with --now, --accept-empty, --forget-kept or --undo")
     private String stack = "";
 
     @Option(names = "--undo", description = "Make them pinned volumes again, and delete the replicas")
@@ -115,6 +118,11 @@ final class VolumeReplicateCommand implements Callable<Integer>, MayLoseData {
         } else if (method != null && !method.matches("sync|periodic")) {
             throw new ParameterException(
                     spec.commandLine(), "invalid --method \"" + method + "\": expected sync or periodic");
+        } else if (!stack.isEmpty() && !undo && !needsCopies()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--stack only acts on copies that exist; to give a stack its copies, use: "
+                            + StackLabels.command("protect --method " + (isPeriodic() ? "periodic" : "sync"), stack));
         }
         List<String> volumes =
                 names.isEmpty() ? volumesOfStack() : new VolumeNames(terminal, daemon.api()).expand(names);
@@ -130,7 +138,7 @@ final class VolumeReplicateCommand implements Callable<Integer>, MayLoseData {
                     ? daemon.api()
                             .call(VolumeReplicationRoutes.ENABLE_PERIODIC
                                     .at(name)
-                                    .withBody(periodic.request(daemon.api(), method)))
+                                    .withBody(periodic.request(method)))
                     : daemon.api().call(change.at(name));
         }
         if (detach || forgetKept) {
@@ -194,7 +202,7 @@ final class VolumeReplicateCommand implements Callable<Integer>, MayLoseData {
         boolean hasCopies = replication != null
                 && replication.periodic() != null
                 && (forgetKept || replication.method() != ReplicationDetails.Method.SYNC);
-        return needsCopies() ? hasCopies : volume.hostPath().isEmpty() || isPeriodic() || (undo && hasCopies);
+        return needsCopies() ? hasCopies : volume.hostPath().isEmpty() || hasCopies;
     }
 
     private ReplicationDetails inspect(String name) throws IOException {

@@ -6,7 +6,7 @@ import io.skep.compose.file.ComposeNode;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A bind of a directory that {@code skep stack protect --convert} has replaced with a volume, or of a path in it. */
+/** A bind of a directory that {@code skep app protect --convert} has replaced with a volume, or of a path in it. */
 record ConvertedMount(UsedData.Converted directory, String subpath) {
     /** Returns null for any other bind. */
     static @Nullable ConvertedMount of(StackScope scope, ComposeNode bind) {

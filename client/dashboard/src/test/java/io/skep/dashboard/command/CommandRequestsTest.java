@@ -60,7 +60,7 @@ class CommandRequestsTest {
     @Test
     void describesOnlyTheHintsThatNeedNoTerminal() throws InterruptedException {
         List<String> hints = List.of(
-                "skep stack protect --dry-run shop",
+                "skep app protect --dry-run shop",
                 "skep node demote 'my pi'\nskep node rm 'my pi'",
                 "skep service update --limit-memory SIZE web",
                 "skep stack rollback service:web --data",
@@ -77,7 +77,7 @@ class CommandRequestsTest {
                         + fix.at("Commands").value() + " " + fix.text("Permission") + " "
                         + fix.list("Request", "Losses").size())
                 .containsExactly(
-                        "stack protect [[stack, protect, shop]] system ls 0",
+                        "app protect [[app, protect, shop]] system ls 0",
                         "node rm [[node, demote, my pi], [node, rm, my pi]] system ls 1",
                         "service update [[service, update, --limit-memory, SIZE, web]] service update web 0",
                         "stack rollback [[stack, rollback, service:web, --data]] service update web 0",

@@ -14,6 +14,8 @@ import io.skep.apitypes.volume.StackProtectionRoutes;
 import io.skep.common.label.StackLabels;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.ProjectGrants;
+import io.skep.control.data.mount.ProtectedMounts;
+import io.skep.control.data.protect.AppMethod;
 import io.skep.control.data.protect.ProtectionCommands;
 import io.skep.control.data.protect.ProtectionOptions;
 import io.skep.control.data.protect.ProtectionScope;
@@ -89,18 +91,39 @@ final class StackProtectionEndpoints {
     private ProtectionDetails enable(String stack, ProtectionRequest request, boolean dryRun)
             throws InterruptedException {
         ProtectionSettings settings = with(
-                ProtectionCommands.require(clusterProvider.cluster().read(), stack)
-                        .getSettings(),
+                ProtectionOptions.present(
+                        ProtectionCommands.require(clusterProvider.cluster().read(), stack)),
                 request);
         ChangeStackProtection.Builder change =
                 ChangeStackProtection.newBuilder().setStack(stack).setEnable(settings);
         if (!StackLabels.isProject(stack)) {
-            return change(
-                    surveyor.forProtection(stack).addTo(Command.newBuilder()).setChangeStackProtection(change), dryRun);
+            Command.Builder command =
+                    surveyor.forProtection(stack).addTo(Command.newBuilder()).setChangeStackProtection(change);
+            requireOneMethod(stack, command.build());
+            return change(command, dryRun);
         } else if (request.project() != null) {
             change.setProject(approval(StackLabels.appName(stack), request.project(), dryRun));
         }
         return change(Command.newBuilder().setChangeStackProtection(change), dryRun);
+    }
+
+    /** A protection does not delete a replica that the owner has asked for, so the owner has to choose. */
+    private void requireOneMethod(String stack, Command command) {
+        ClusterAccess cluster = clusterProvider.cluster();
+        ClusterState before = cluster.read();
+        if (ProtectedMounts.isProtected(before, stack)
+                && AppMethod.isMixed(before, ProtectionScope.of(before, stack))) {
+            return;
+        }
+        ClusterState after = new ProtectionTrial(before, cluster.now(), new RandomIds()).run(command);
+        ProtectionScope scope = ProtectionScope.of(after, stack);
+        if (AppMethod.isMixed(after, scope)) {
+            throw new ApiException(
+                    409,
+                    "cannot protect " + StackLabels.title(stack)
+                            + ": it would have synchronous volumes and periodic copies, which disagree after a failover; "
+                            + AppMethod.wayToOne(after, scope));
+        }
     }
 
     /** The node is asked again for the real request, and must not slip in more than the plan has shown. */

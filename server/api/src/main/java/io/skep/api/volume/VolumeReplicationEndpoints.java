@@ -48,12 +48,14 @@ final class VolumeReplicationEndpoints {
 
     private ReplicationDetails enablePeriodic(TypedCall<?, ProtectionRequest, ?> call) {
         ClusterState state = clusterProvider.cluster().read();
-        PeriodicSettings wish =
-                require(state, ClusterVolumeEndpoints.name(call)).getPeriodicWish();
-        ProtectionSettings.Builder present = ProtectionSettings.newBuilder()
+        VolumeRecord volume = require(state, ClusterVolumeEndpoints.name(call));
+        PeriodicSettings wish = volume.getPeriodicWish();
+        ProtectionSettings.Builder present = ProtectionOptions.DEFAULTS.toBuilder()
                 .setStandby(wish.getStandbyId())
-                .setDirectory(wish.getDirectory())
-                .setPausesOnlyUnattended(wish.getPausesOnlyUnattended());
+                .setDirectory(wish.getDirectory());
+        if (volume.hasPeriodicWish()) {
+            present.setPausesOnlyUnattended(wish.getPausesOnlyUnattended());
+        }
         if (wish.hasInterval()) {
             present.setInterval(wish.getInterval());
         }

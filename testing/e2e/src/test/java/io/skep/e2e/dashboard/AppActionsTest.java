@@ -472,7 +472,7 @@ class AppActionsTest {
             deploy("blog", 2);
             assertThat(run(other, "stack rollback blog")).isEqualTo("done");
             assertThat(inTask(manager, "blog", "echo $VERSION")).isEqualTo("1");
-            assertThat(run(other, "stack protect blog")).contains("admin role");
+            assertThat(run(other, "app protect blog")).contains("admin role");
         }
     }
 

@@ -103,11 +103,13 @@ final class TutorialFaultsTest {
                 .containsPattern("ntfy_data +periodic +oak +elm")
                 .contains("without oak, it returns on elm");
         follow(terminal, page.steps("9-pull-the-plug"));
+        // The test only cuts oak off.
+        terminal.run("skep app protect ntfy --yes --pause always").expect();
         terminal.run("skep volume replicate ntfy_data --now").expect();
 
         oak.disconnect();
         Await.untilPrints(() -> terminal.run("skep status"), "2/3 ready", "leader elm");
-        terminal.run("skep stack failover ntfy").expect();
+        terminal.run("skep app failover ntfy").expect();
         Await.untilSucceeds(() -> terminal.run("curl -fsS -m 5 http://elm:8080/v1/health"));
         assertThat(followWithoutDrbd(terminal, page.steps("while-oak-is-off"))).contains("2/3 managers");
 

@@ -43,20 +43,9 @@ final class AlbumPowerCut {
         awaitIdle();
         stack.protect();
         awaitProtection();
-        // The line takes effect while a constraint still keeps the databases apart, which leaves only periodic copies.
-        boolean constrained =
-                round.request() == AlbumRound.Request.COMPOSE_LINE && round.layout() == AlbumRound.Layout.APART;
-        if (round.protection() == Protection.AUTO && round.tie() == Tie.FREE && !constrained) {
+        if (round.protection() == Protection.AUTO && round.tie() == Tie.FREE) {
             JsonView database = stack.replication("db");
-            require(
-                    database.text("Method")
-                            .equals(
-                                    AlbumCampaign.HARDWARE
-                                                    .get(round.databaseGuest() - 1)
-                                                    .hasDrbd()
-                                            ? "sync"
-                                            : "periodic"),
-                    "the method does not suit the node: " + database);
+            require(database.text("Method").equals("periodic"), "the method is not that of the uploads: " + database);
         }
         int victim = victim();
         stack.avoid(victim);
@@ -306,7 +295,7 @@ final class AlbumPowerCut {
 
     private void failBack(List<String> away, int home) {
         AlbumLoss before = loss();
-        log("  " + stack.skep("stack failback " + stack.name).expect());
+        log("  " + stack.skep("app failback " + stack.name).expect());
         AlbumLoss after = loss();
         require(
                 away.stream()

@@ -126,7 +126,7 @@ final class AlbumStack {
     }
 
     private String settings(String format, String separator) {
-        Map<String, String> settings = new TreeMap<>(Map.of("every", "20s"));
+        Map<String, String> settings = new TreeMap<>(Map.of("every", "20s", "pause", "always"));
         if (round.protection() == Protection.PERIODIC) {
             settings.put("method", "periodic");
             settings.put("standby-dir", "/var/lib/copies");
@@ -145,9 +145,9 @@ final class AlbumStack {
                         ? " --method sync --convert " + data("uploads")
                         : "");
         if (round.protection() != Protection.UNPROTECTED && !options.isEmpty()) {
-            Shell.Result result = skep("stack protect -y " + name + " " + options);
+            Shell.Result result = skep("app protect -y " + name + " " + options);
             // With a part that cannot follow, it protects the rest and fails.
-            log("  stack protect:\n"
+            log("  app protect:\n"
                     + (round.tie() == Tie.FREE ? result.expect() : result.out() + result.err())
                             .indent(13)
                             .stripTrailing());

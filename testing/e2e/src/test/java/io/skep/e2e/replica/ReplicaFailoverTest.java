@@ -25,7 +25,7 @@ final class ReplicaFailoverTest {
             cluster.deploy(1, "pinned", "1", "").expect();
             try (RowWriter writer = new RowWriter(cluster.lab, Database.POSTGRES)) {
                 int first = writer.awaitWrites();
-                assertThat(cluster.skep(1, "volume replicate --stack ledger").expect())
+                assertThat(cluster.skep(1, "volume replicate " + VOLUME).expect())
                         .contains("Volume " + VOLUME + " is replicated from " + cluster.lab.name(first));
                 cluster.deploy(1, "pinned", "1", "").expect();
                 Pair pair = cluster.awaitSync(VOLUME);
@@ -47,8 +47,7 @@ final class ReplicaFailoverTest {
 
                 cluster.lab.control("poweron", first);
                 assertThat(cluster.awaitSync(VOLUME).standby()).isEqualTo(first);
-                cluster.skep(standby, "volume move " + VOLUME + " --to " + cluster.lab.name(first))
-                        .expect();
+                cluster.skep(standby, "app failback ledger").expect();
                 assertThat(writer.awaitWrites()).isEqualTo(first);
 
                 assertThat(cluster.deploy(standby, "pinned", "bad", "--safe").status())

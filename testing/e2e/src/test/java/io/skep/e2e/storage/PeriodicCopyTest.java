@@ -100,7 +100,7 @@ class PeriodicCopyTest {
         composeUp("--force-recreate");
         assertThat(home.docker("ps", "-q").expect()).isEmpty();
         inTask(standby, "echo away >/photos/fourth; echo away >/db/note");
-        manager.skep("stack", "failback", "album").expect();
+        manager.skep("app", "failback", "album").expect();
         composeUp("");
 
         assertThat(inTask(home, "cat /db/note")).isEqualTo("away");
@@ -142,7 +142,7 @@ class PeriodicCopyTest {
         awaitWritesBeyondALease();
         awaitDown(home);
 
-        assertThat(manager.skep("stack", "failover", "album", "-y").expectFailure())
+        assertThat(manager.skep("app", "failover", "album", "-y").expectFailure())
                 .contains("--node-is-off");
     }
 
@@ -184,7 +184,7 @@ class PeriodicCopyTest {
                         .isEmpty(),
                 standby::diagnostics);
         cutPower();
-        manager.skep("stack", "failover", "album", "-y").expect();
+        manager.skep("app", "failover", "album", "-y").expect();
 
         awaitApp(standby);
         assertThat(inTask(standby, "ls /photos")).isEqualTo("first\nrows");
@@ -218,7 +218,7 @@ class PeriodicCopyTest {
 
     private void protect(String... options) {
         manager.skep(Stream.concat(
-                                Stream.of("stack", "protect", "album", "-y", "--standby-dir=" + usb),
+                                Stream.of("app", "protect", "album", "-y", "--pause=always", "--standby-dir=" + usb),
                                 Stream.of(options))
                         .toArray(String[]::new))
                 .expect();

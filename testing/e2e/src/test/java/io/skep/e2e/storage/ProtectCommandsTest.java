@@ -82,7 +82,8 @@ class ProtectCommandsTest {
                         "   METHOD   ",
                         "shop/dumps",
                         "cache of shop_web: it is disposable",
-                        "is needed for the quorum");
+                        "is needed for the quorum",
+                        "do not pause it");
         assertThat(protect("--convert", projects + "/shop/db").expectFailure()).contains("would not be synchronous");
         assertThat(manager.skep("volume", "ls").expect()).doesNotContain("periodic");
 
@@ -90,7 +91,7 @@ class ProtectCommandsTest {
                 home,
                 "echo 'x-skep-protect: {method: periodic, every: 5m}' >>shop/compose.yaml; sed -i 's#./db:/db\"#&, ./later:/later#' shop/compose.yaml");
         inProject("compose up -d");
-        assertThat(inProject("stack protect -y --convert ./db")).contains("shop/later", "5 minutes", "no longer live");
+        assertThat(inProject("app protect -y --convert ./db")).contains("shop/later", "5 minutes", "no longer live");
         String converted = container(home, "db");
         inTask(home, "db", "echo row >/db/row; echo later >/later/file");
         inProject("compose up -d");
@@ -107,16 +108,16 @@ class ProtectCommandsTest {
                 "mkdir -p shop; echo OWN=1 >shop/.env; touch -d yesterday shop/.env; test ! -e shop/compose.yaml");
         lab.losePower(List.of(home));
         Await.untilContains(() -> swarm.node(manager, home), "Down");
-        assertThat(manager.skep("stack", "failover", "shop", "-y").expectFailure())
+        assertThat(manager.skep("app", "failover", "shop", "-y").expectFailure())
                 .contains("--node-is-off");
-        manager.skep("stack", "failover", "shop", "-y", "--node-is-off").expect();
+        manager.skep("app", "failover", "shop", "-y", "--node-is-off").expect();
         assertData(manager);
         assertComposeWorksOnTheStandby();
 
         home.powerOn();
         boot(home);
         swarm.assertAllReady(manager);
-        manager.skep("stack", "failback", "shop").expect();
+        manager.skep("app", "failback", "shop").expect();
         protect("--off").expect();
         inProject("compose up -d");
         assertData(home);
@@ -170,7 +171,7 @@ class ProtectCommandsTest {
     }
 
     private Shell.Result protect(String... options) {
-        return manager.skep(Stream.concat(Stream.of("stack", "protect", "shop", "-y"), Stream.of(options))
+        return manager.skep(Stream.concat(Stream.of("app", "protect", "shop", "-y"), Stream.of(options))
                 .toArray(String[]::new));
     }
 

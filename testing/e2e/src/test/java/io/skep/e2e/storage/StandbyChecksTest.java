@@ -38,7 +38,7 @@ class StandbyChecksTest {
             String image = registry.address() + "/web:1";
             deployOnOwner(registry, image);
             assertThat(manager.skep("status", "--all").expect())
-                    .contains("stack shop: one copy", "skep stack protect shop");
+                    .contains("stack shop: one copy", "skep app protect shop");
 
             // No node has this image yet. The registry says that it lacks it only to a client with credentials.
             String late = registry.address() + "/late:1";
@@ -53,7 +53,7 @@ class StandbyChecksTest {
                             "--with-registry-auth",
                             late)
                     .expect();
-            manager.skep("stack", "protect", "shop", "-y", "-d", "--method=periodic", "--accept-loss=1h")
+            manager.skep("app", "protect", "shop", "-y", "-d", "--method=periodic", "--accept-loss=1h")
                     .expect();
             awaitStatus(
                     "could not start it: failed to pull " + late + ": manifest for ",

@@ -102,7 +102,8 @@ class TwoMachinesTest {
         swarm.assertAllReady(witness);
         deploy(witness);
         // A lease that was taken has to be given up too.
-        witness.skep("stack", "protect", "album", "-y", "--method=periodic").expect();
+        witness.skep("app", "protect", "album", "-y", "--method=periodic", "--pause=always")
+                .expect();
         assertThat(witness.skep("app", "protect", "album", "--dry-run").expect())
                 .doesNotContain("--node-is-off");
         witness.skep("app", "protect", "album", "-y", "--pause=unattended").expect();

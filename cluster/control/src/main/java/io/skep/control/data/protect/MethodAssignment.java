@@ -1,19 +1,20 @@
 package io.skep.control.data.protect;
 
+import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.replica.FreshReplicas;
-import io.skep.control.data.replica.SyncSupport;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.status.notification.NotificationOutbox;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.wire.Node;
-import io.skep.wire.PeriodicSettings;
 import io.skep.wire.ProtectionSettings;
 import io.skep.wire.ProtectionSettings.Method;
 import io.skep.wire.Service;
@@ -21,12 +22,16 @@ import io.skep.wire.StackProtection;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.VolumeProtection;
 import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeRecordOrBuilder;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Turns replication or periodic copies on for the data of protected stacks, and off again. It serves one turn. */
 final class MethodAssignment {
@@ -34,6 +39,7 @@ final class MethodAssignment {
     private final Instant now;
     private final IdSource ids;
     private final ClusterState state;
+    private final List<ProtectionScope> all;
 
     /** By volume name. A volume's own stack comes before those that depend on it. */
     private final Map<String, ProtectionScope> scopes = new HashMap<>();
@@ -48,7 +54,8 @@ final class MethodAssignment {
         this.now = now;
         this.ids = ids;
         this.state = transaction.state();
-        for (ProtectionScope scope : ProtectionScope.all(state)) {
+        this.all = ProtectionScope.all(state);
+        for (ProtectionScope scope : all) {
             for (VolumeRecord volume : scope.volumes(state)) {
                 scopes.merge(
                         volume.getName(),
@@ -68,14 +75,24 @@ final class MethodAssignment {
     }
 
     void update() {
+        Map<String, VolumeRecord> covered = new TreeMap<>();
+        scopes.forEach((name, scope) -> covered.put(name, cover(Lookups.require(state, Kind.VOLUME, name), scope)));
+        Map<String, MethodChoice> choices = new HashMap<>();
+        for (ProtectionScope scope : all) {
+            List<VolumeRecord> volumes = covered.values().stream()
+                    .filter(volume -> volume.getProtection().getStack().equals(scope.stack()))
+                    .toList();
+            choices.putAll(new AppMethod(state, scope, volumes, this::isNew).choose());
+            announceEndOfSync(scope, volumes, choices);
+        }
         for (VolumeRecord volume : state.volumes().values()) {
             ProtectionScope scope = scopes.get(volume.getName());
             if (scope == null && !volume.hasProtection()) {
                 continue;
             }
-            VolumeRecord.Builder next = volume.toBuilder();
+            VolumeRecord.Builder next = covered.getOrDefault(volume.getName(), volume).toBuilder();
             if (scope != null) {
-                cover(next, scope);
+                assign(next, scope.settings(), choices.get(volume.getName()));
             } else if (isReleased(volume)) {
                 turnOff(next);
                 next.getProtectionBuilder().clearStack().clearStandbyId().clearOverridden();
@@ -135,15 +152,15 @@ final class MethodAssignment {
                                 service -> service.getSpec().getAnnotations().containsLabels(SkepLabel.PROTECT.key()));
     }
 
-    private void cover(VolumeRecord.Builder volume, ProtectionScope scope) {
-        PeriodicSettings periodic = ProtectionOptions.periodic(state, scope.settings());
-        VolumeProtection.Builder protection =
-                volume.getProtectionBuilder().setStack(scope.stack()).setStandbyId(periodic.getStandbyId());
-        boolean labelUndone = volume.getReplication().getLabelled()
-                && !volume.getReplication().getWanted();
-        if (isLabelled(volume) && !labelUndone && !protection.getOverridden()) {
+    /** Puts a volume under a protection, and settles whether that or the volume's label decides. */
+    private VolumeRecord cover(VolumeRecord stored, ProtectionScope scope) {
+        VolumeRecord.Builder volume = stored.toBuilder();
+        VolumeProtection.Builder protection = volume.getProtectionBuilder()
+                .setStack(scope.stack())
+                .setStandbyId(
+                        ProtectionOptions.periodic(state, scope.settings()).getStandbyId());
+        if (isLabelled(volume) && AppMethod.isSync(stored) && !protection.getOverridden()) {
             turnOff(volume);
-            return;
         } else if (volume.getReplication().getLabelled()
                 && volume.getReplication().getWanted()
                 && !isLabelled(volume)) {
@@ -151,38 +168,50 @@ final class MethodAssignment {
             volume.getReplicationBuilder().clearLabelled();
             protection.setMethod(Method.SYNC).clearOverridden();
         }
-        boolean hasMethod = volume.getReplication().getWanted() || volume.hasPeriodicWish();
-        if (protection.getOverridden() || (hasMethod && protection.getMethod() == Method.AUTO)) {
+        return volume.build();
+    }
+
+    /** Nobody has asked for this, and a failover loses writes from now on. */
+    private void announceEndOfSync(
+            ProtectionScope scope, List<VolumeRecord> volumes, Map<String, MethodChoice> choices) {
+        List<String> reasons = volumes.stream()
+                .filter(Replicas::isReplicated)
+                .filter(AppMethod::isSync)
+                .flatMap(volume -> Stream.ofNullable(choices.get(volume.getName()))
+                        .filter(choice -> choice.method() == Method.PERIODIC)
+                        .map(choice -> volume.getName() + ": " + choice.reason()))
+                .toList();
+        if (!reasons.isEmpty() && scope.settings().getMethod() != Method.PERIODIC) {
+            NotificationOutbox.announce(
+                    transaction,
+                    now,
+                    Subject.stack(scope.stack()),
+                    StackLabels.title(scope.stack())
+                            + ": changes to periodic copies, so a failover loses the latest writes",
+                    reasons,
+                    "see its plan\n" + StackLabels.command("protect --dry-run", scope.stack()));
+        }
+    }
+
+    private void assign(VolumeRecord.Builder volume, ProtectionSettings settings, @Nullable MethodChoice choice) {
+        if (!AppMethod.isGoverned(volume.build())) {
             return;
+        } else if (choice != null && (choice.method() != Method.AUTO || !AppMethod.hasMethod(volume.build()))) {
+            apply(volume, settings, choice);
         }
-        Method requested = scope.settings().getMethod();
-        if (!hasMethod
-                || cannotConvert(volume)
-                || (requested != Method.AUTO && requested != protection.getRequested())) {
-            choose(volume, scope.settings(), hasMethod);
-        }
-        if (protection.getMethod() == Method.PERIODIC) {
-            volume.setPeriodicWish(periodic);
+        if (volume.getProtection().getMethod() == Method.PERIODIC) {
+            volume.setPeriodicWish(ProtectionOptions.periodic(state, settings));
         } else if (Replicas.isReplicated(volume.build())) {
             volume.clearPeriodicWish();
         }
     }
 
-    private boolean cannotConvert(VolumeRecord.Builder volume) {
-        Node owner = state.nodes().get(volume.getNodeId());
-        return volume.getReplication().getWanted()
-                && !volume.getReplication().hasPair()
-                && owner != null
-                && SyncSupport.problem(owner) != null;
-    }
-
-    private void choose(VolumeRecord.Builder volume, ProtectionSettings settings, boolean hasMethod) {
-        MethodChoice choice = MethodChoice.of(state, volume.build(), settings, isNew(volume.build()));
-        if (hasMethod && choice.method() == Method.AUTO) {
-            return;
-        }
+    private static void apply(VolumeRecord.Builder volume, ProtectionSettings settings, MethodChoice choice) {
         VolumeRecord before = volume.build();
         turnOff(volume);
+        if (choice.equals(MethodChoice.OTHER_DATA) && before.getProtection().hasMeasurement()) {
+            volume.getProtectionBuilder().setMeasurement(before.getProtection().getMeasurement());
+        }
         volume.getProtectionBuilder()
                 .setMethod(choice.method())
                 .setRequested(settings.getMethod())
@@ -217,7 +246,7 @@ final class MethodAssignment {
                 .clearMeasurement();
     }
 
-    private static boolean isLabelled(VolumeRecord.Builder volume) {
+    static boolean isLabelled(VolumeRecordOrBuilder volume) {
         return volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(NamedMount.REPLICATED);
     }
 

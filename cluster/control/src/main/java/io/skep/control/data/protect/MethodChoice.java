@@ -19,14 +19,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The method that suits a volume.
+ * The method that suits a volume. {@link AppMethod} makes one of these for a whole app.
  *
  * @param method AUTO if it cannot be chosen yet
  * @param reason why it is not SYNC
  */
 public record MethodChoice(Method method, String reason) {
     static final MethodChoice UNMEASURED = open("waiting for its node to measure it");
-    private static final MethodChoice DEPLOYING = open("waiting for the deployment to end");
+    static final MethodChoice DEPLOYING = open("waiting for the deployment to end");
+    static final MethodChoice OTHER_DATA = open("waiting for the method of the app's other data");
     private static final MethodChoice UNTRIED = open("waiting for the nodes to try DRBD");
 
     /** Above this, files other than a database's count as a library, which changes little and is costly to convert. */
@@ -34,14 +35,14 @@ public record MethodChoice(Method method, String reason) {
 
     /** Returns whether the choice will be made without the owner's help. */
     public boolean isPending() {
-        return equals(UNMEASURED) || equals(DEPLOYING) || equals(UNTRIED);
+        return equals(UNMEASURED) || equals(DEPLOYING) || equals(OTHER_DATA) || equals(UNTRIED);
     }
 
-    private static MethodChoice open(String reason) {
+    static MethodChoice open(String reason) {
         return new MethodChoice(Method.AUTO, reason);
     }
 
-    private static MethodChoice periodic(String reason) {
+    static MethodChoice periodic(String reason) {
         return new MethodChoice(Method.PERIODIC, reason);
     }
 
@@ -82,7 +83,7 @@ public record MethodChoice(Method method, String reason) {
         } else if (owner == null || !Nodes.isReady(state, owner.getId())) {
             return open("its node " + VolumeRecords.ownerName(state, volume) + " is down");
         } else if (!isCapable(owner)) {
-            return open("its node " + DisplayFormat.name(owner) + " does not run Skep 0.5.0 or later on Linux");
+            return open("its node " + DisplayFormat.name(owner) + " does not run Skep on Linux");
         }
         List<Node> capable = capable(state, settings, owner.getId());
         List<Node> standbys = capable.stream()
@@ -95,7 +96,7 @@ public record MethodChoice(Method method, String reason) {
         } else if (standbys.isEmpty()) {
             return open("no node can be its standby: "
                     + (capable.isEmpty()
-                            ? "add a second Linux node with Skep 0.5.0 or later"
+                            ? "add a second Linux node with Skep"
                             : exclusion(state, volume, capable.getFirst())));
         } else if (settings.getMethod() == Method.PERIODIC) {
             return periodic("");

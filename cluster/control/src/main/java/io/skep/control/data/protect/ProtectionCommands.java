@@ -23,7 +23,9 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackProtection;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
+import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** The commands that change a stack's protection, directly or through a label. */
 public final class ProtectionCommands {
@@ -61,10 +63,12 @@ public final class ProtectionCommands {
             case MEASURED ->
                 new TreeMap<>(change.getMeasured().getVolumesMap())
                         .forEach((name, data) -> measured(transaction, name, data));
-            case CONVERT ->
+            case CONVERT -> {
                 PathConversion.of(
                                 transaction.state(), stack, change.getConvert().getHostPath())
                         .complete(transaction, change.getConvert(), command.getActivityId(), ids);
+                requestSync(transaction, stack);
+            }
             case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
         return CommandResults.ofId(stack);
@@ -111,6 +115,27 @@ public final class ProtectionCommands {
         }
     }
 
+    /** The converted directory may have been the last data that kept the app from being synchronous. */
+    private static void requestSync(Transaction transaction, String stack) {
+        StackProtection choice = ProtectedMounts.choice(transaction.state(), stack);
+        if (!choice.hasSettings() || choice.getSettings().getMethod() == ProtectionSettings.Method.PERIODIC) {
+            return;
+        }
+        StackProtection.Builder next = choice.toBuilder();
+        next.getSettingsBuilder().setMethod(ProtectionSettings.Method.SYNC);
+        store(transaction, stack, next.build());
+        for (VolumeRecord volume : transaction.state().volumes().values()) {
+            if (volume.getProtection().getStack().equals(stack)) {
+                transaction.put(
+                        Kind.VOLUME,
+                        volume.toBuilder()
+                                .setProtection(
+                                        volume.getProtection().toBuilder().clearRequested())
+                                .build());
+            }
+        }
+    }
+
     private static void measured(Transaction transaction, String name, DataMeasurement data) {
         VolumeRecord volume = transaction.state().volumes().get(name);
         if (volume != null && volume.getProtection().getUnmeasured()) {
@@ -125,8 +150,8 @@ public final class ProtectionCommands {
     }
 
     /**
-     * Applies a new value of {@link SkepLabel#PROTECT}. A missing label changes nothing, because the docker CLI and
-     * older clients leave it out.
+     * Applies a new value of {@link SkepLabel#PROTECT}. A missing label changes nothing, because the docker CLI leaves
+     * it out.
      *
      * @param before the default instance for a new service
      */
@@ -136,11 +161,10 @@ public final class ProtectionCommands {
         if (value == null || value.equals(before.getAnnotations().getLabelsMap().get(key))) {
             return;
         }
-        ProtectionSettings settings = ProtectionOptions.ofLabel(value);
         String stack = StackUpdates.stackOf(after.getAnnotations());
-        if (!StackLabels.isProject(stack)
-                && !value.equals(
-                        ProtectedMounts.choice(transaction.state(), stack).getLabel())) {
+        StackProtection present = ProtectedMounts.choice(transaction.state(), stack);
+        ProtectionSettings settings = ProtectionOptions.ofLabel(value, present);
+        if (!StackLabels.isProject(stack) && !value.equals(present.getLabel())) {
             // With one node, the standby may have yet to join.
             if (settings != null && transaction.state().nodes().size() > 1) {
                 ProtectionOptions.check(transaction.state(), settings);
@@ -150,7 +174,7 @@ public final class ProtectionCommands {
         }
     }
 
-    /** Lets a command for one volume's replication win over its stack's protection. */
+    /** Lets a command for one volume's replication win over its stack's protection, unless it mixes the methods. */
     public static void followCommand(Transaction transaction, UpdateVolume change) {
         VolumeRecord volume = transaction.state().volumes().get(change.getName());
         if (volume != null
@@ -158,6 +182,11 @@ public final class ProtectionCommands {
                 && (change.hasReplicate()
                         || change.getPeriodic().hasEnable()
                         || change.getPeriodic().hasDisable())) {
+            if (change.getReplicate() && !AppMethod.isSync(volume)) {
+                requireNoOther(transaction.state(), volume, AppMethod::isPeriodic, "sync");
+            } else if (change.getPeriodic().hasEnable() && !volume.hasPeriodicWish()) {
+                requireNoOther(transaction.state(), volume, AppMethod::isSync, "periodic");
+            }
             transaction.put(
                     Kind.VOLUME,
                     volume.toBuilder()
@@ -167,6 +196,22 @@ public final class ProtectionCommands {
                                     .clearReason()
                                     .clearUnmeasured())
                             .build());
+        }
+    }
+
+    private static void requireNoOther(
+            ClusterState state, VolumeRecord volume, Predicate<VolumeRecord> hasOtherMethod, String method) {
+        String stack = volume.getProtection().getStack();
+        ProtectionScope scope = ProtectionScope.of(state, stack);
+        List<VolumeRecord> data = scope.written(state, scope.volumes(state));
+        if (!StackLabels.isProject(stack)
+                && data.contains(volume)
+                && data.stream().anyMatch(other -> !other.equals(volume) && hasOtherMethod.test(other))) {
+            throw new CommandException(
+                    CommandException.Code.FAILED_PRECONDITION,
+                    "cannot give volume " + volume.getName() + " another method than the rest of "
+                            + StackLabels.title(stack) + ": a failover would bring back data of two moments; run \""
+                            + StackLabels.command("protect --method " + method, stack) + "\"");
         }
     }
 

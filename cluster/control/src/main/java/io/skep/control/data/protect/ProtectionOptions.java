@@ -13,6 +13,7 @@ import io.skep.wire.Node;
 import io.skep.wire.PeriodicSettings;
 import io.skep.wire.ProtectionSettings;
 import io.skep.wire.ProtectionSettings.Method;
+import io.skep.wire.StackProtection;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -22,14 +23,27 @@ import org.jspecify.annotations.Nullable;
 public final class ProtectionOptions {
     private static final Duration INTERVAL_MIN = Duration.ofSeconds(5);
 
+    /** Those of a new protection. Pausing is not among them, because it stops an app that would have kept running. */
+    public static final ProtectionSettings DEFAULTS =
+            ProtectionSettings.newBuilder().setPausesOnlyUnattended(true).build();
+
     private ProtectionOptions() {}
 
-    /** Returns the settings in a value of {@link SkepLabel#PROTECT}, or null if it turns protection off. */
-    static @Nullable ProtectionSettings ofLabel(String value) {
+    /** Returns the settings to which a request adds its options. */
+    public static ProtectionSettings present(StackProtection choice) {
+        return choice.hasSettings() ? choice.getSettings() : DEFAULTS;
+    }
+
+    /**
+     * Returns the settings in a value of {@link SkepLabel#PROTECT}, or null if it turns protection off. Whether the app
+     * is paused changes only if the value says so.
+     */
+    static @Nullable ProtectionSettings ofLabel(String value, StackProtection before) {
         if (value.equals("false")) {
             return null;
         }
-        ProtectionSettings.Builder settings = ProtectionSettings.newBuilder();
+        ProtectionSettings.Builder settings = ProtectionSettings.newBuilder()
+                .setPausesOnlyUnattended(present(before).getPausesOnlyUnattended());
         for (String entry : value.equals("true") ? new String[0] : value.split(",", -1)) {
             String[] parts = entry.split("=", 2);
             if (parts.length < 2) {
@@ -90,8 +104,8 @@ public final class ProtectionOptions {
 
     private static boolean pausesOnlyUnattended(String value) {
         return switch (value) {
-            case "", "always" -> false;
-            case "unattended" -> true;
+            case "always" -> false;
+            case "", "unattended" -> true;
             default -> throw new IllegalArgumentException("expected always or unattended");
         };
     }

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -81,6 +82,18 @@ public record ProtectionScope(
                                         && (volume.hasPeriodic() || Replicas.isReplicated(volume))))
                 .distinct()
                 .sorted(Comparator.comparing(VolumeRecord::getName))
+                .toList();
+    }
+
+    /** Leaves out the host paths that the app only reads, such as its settings. Their copies suit any moment. */
+    List<VolumeRecord> written(ClusterState state, List<VolumeRecord> volumes) {
+        Set<String> written = mounts.stream()
+                .filter(mount -> mount.data().isWritableData())
+                .flatMap(mount -> mount.records(state).stream())
+                .map(VolumeRecord::getName)
+                .collect(Collectors.toSet());
+        return volumes.stream()
+                .filter(volume -> volume.getHostPath().isEmpty() || written.contains(volume.getName()))
                 .toList();
     }
 

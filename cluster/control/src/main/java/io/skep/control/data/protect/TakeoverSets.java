@@ -1,14 +1,18 @@
 package io.skep.control.data.protect;
 
 import io.skep.common.label.StackLabels;
+import io.skep.control.data.move.VolumeGroups;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +49,19 @@ public final class TakeoverSets {
 
     /** Returns the sets that have failed over, and are not home yet. */
     public List<List<VolumeRecord>> away() {
-        return sets(volumes, PeriodicCopies::isAway);
+        VolumeGroups groups = new VolumeGroups(state);
+        List<List<VolumeRecord>> away = new ArrayList<>();
+        Set<VolumeRecord> moved = new HashSet<>();
+        for (List<VolumeRecord> set : sets(
+                volumes,
+                volume -> PeriodicCopies.isAway(volume) && !volume.getNodeId().isEmpty())) {
+            // One move takes all replicas that share a task.
+            if (!moved.containsAll(set)) {
+                away.add(set);
+                moved.addAll(groups.forMove(set.getFirst()).volumes());
+            }
+        }
+        return away;
     }
 
     /** Returns why nothing can fail over, or null if something can or already has. */

@@ -268,9 +268,10 @@ public final class Failover {
         ClusterState state = transaction.state();
         // Replicas that share tasks with a set go home with it.
         boolean withSet = !volumes.stream().allMatch(Replicas::isReplicated);
+        boolean returning = volumes.stream().anyMatch(SwitchReturn::hasFailed);
         for (VolumeRecord volume : volumes) {
             if (Replicas.isReplicated(volume)) {
-                VolumeRecord leaving = withSet ? volume : PeriodicCopies.leavingHome(state, volume);
+                VolumeRecord leaving = withSet || returning ? volume : PeriodicCopies.leavingHome(volume);
                 Replicas.putMoved(transaction, volume, Replicas.swapped(state, leaving, State.ALONE, now));
             } else {
                 PeriodicCopies.put(

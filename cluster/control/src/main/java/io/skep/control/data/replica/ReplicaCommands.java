@@ -4,6 +4,7 @@ import io.skep.common.text.ShellWords;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.volume.BackupRecords;
+import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.ReplicaObstacles;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.RestoredVolumes;
@@ -64,7 +65,8 @@ public final class ReplicaCommands {
                     + VolumeRecords.ownerName(state, volume)
                     + (BackupRecords.mayHaveBackup(volume) ? ", or restore a backup" : ""));
         }
-        transaction.put(Kind.VOLUME, adopted(state, now, volume, node, true));
+        transaction.put(
+                Kind.VOLUME, adopted(state, now, standby ? PeriodicCopies.leavingHome(volume) : volume, node, true));
     }
 
     /**

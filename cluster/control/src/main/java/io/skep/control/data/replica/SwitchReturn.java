@@ -31,7 +31,7 @@ final class SwitchReturn {
                 .orElse(null);
     }
 
-    private static boolean hasFailed(VolumeRecord volume) {
+    static boolean hasFailed(VolumeRecord volume) {
         VolumeMove move = volume.getMove();
         ReplicaPair pair = Replicas.pair(volume);
         return move.getSwitchover()

@@ -69,9 +69,9 @@ final class ProtectionAdvice {
                     "give the data one writer, or list its mount in the label " + SkepLabel.BACKUP_DISPOSABLE.key(),
                     "");
         } else if (ProtectedMounts.isProtected(state, stack)) {
-            return new Hint("see why it is not copied", "skep stack protect --dry-run " + ShellWords.quote(stack));
+            return new Hint("see why it is not copied", "skep app protect --dry-run " + ShellWords.quote(stack));
         } else if (!stack.isEmpty()) {
-            return new Hint(text, "skep stack protect " + ShellWords.quote(stack));
+            return new Hint(text, "skep app protect " + ShellWords.quote(stack));
         } else if (volume != null && volume.getHostPath().isEmpty() && hasDrbdPair(volume.getNodeId())) {
             return new Hint(text, "skep volume replicate " + volume.getName());
         }

@@ -13,6 +13,7 @@ import io.skep.control.data.replica.Failover;
 import io.skep.control.data.replica.PeriodicStatus;
 import io.skep.control.data.volume.CpuShortfall;
 import io.skep.control.data.volume.PeriodicCopies;
+import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -197,7 +198,8 @@ public final class ProtectionFindings {
 
     private void addLeftovers(VolumeRecord volume) {
         String name = ShellWords.quote(volume.getName());
-        if (PeriodicCopies.isAway(volume)) {
+        // The home of a replica gets every write, so nothing there is out of date.
+        if (PeriodicCopies.isAway(volume) && !Replicas.isReplicated(volume)) {
             String home = VolumeRecords.nodeName(state, volume.getPeriodic().getHomeId());
             add(
                     "home " + home,

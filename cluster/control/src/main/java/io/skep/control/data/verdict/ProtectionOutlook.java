@@ -8,6 +8,7 @@ import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.move.ProjectFit;
+import io.skep.control.data.protect.AppMethod;
 import io.skep.control.data.protect.ProtectionScope;
 import io.skep.control.data.replica.Failover;
 import io.skep.control.data.replica.Standbys;
@@ -170,8 +171,9 @@ public final class ProtectionOutlook {
                 .toList();
         if (periodic.stream().map(VolumeRecord::getNodeId).distinct().count() > 1) {
             notes.add("its data is on several nodes; after the loss of one, that node's part is older than the rest");
-        } else if (!periodic.isEmpty() && volumes.stream().anyMatch(volume -> method(volume) == Method.SYNC)) {
-            notes.add("after a failover, its periodically copied data is older than its synchronous volumes");
+        } else if (AppMethod.isMixed(state, scope)) {
+            notes.add("after a failover, its periodically copied data is older than its synchronous volumes; "
+                    + AppMethod.wayToOne(state, scope));
         }
         if (periodic.stream()
                 .anyMatch(volume -> volume.getPeriodicWish().hasAcceptedLoss()

@@ -204,7 +204,7 @@ public final class Move {
             VolumeRecord volume =
                     released(before).toBuilder().setMove(completed()).build();
             if (Replicas.isReplicated(volume)) {
-                VolumeRecord leaving = drainsOnlyReplicas ? PeriodicCopies.leavingHome(state, volume) : volume;
+                VolumeRecord leaving = drainsOnlyReplicas ? PeriodicCopies.leavingHome(volume) : volume;
                 Replicas.putMoved(
                         transaction, before, Replicas.swapped(state, leaving, ReplicaPair.State.IN_SYNC, now));
             } else {

@@ -136,15 +136,11 @@ public final class PeriodicCopies {
         return !volume.getPeriodic().getHomeId().isEmpty();
     }
 
-    /** Records the node that a replicated volume leaves, if its stack's periodic data is at home there. */
-    public static VolumeRecord leavingHome(ClusterState state, VolumeRecord volume) {
-        boolean home = !isAway(volume)
-                && !volume.getStack().isEmpty()
-                && state.volumes().values().stream()
-                        .filter(other -> other.getStack().equals(volume.getStack()) && isActive(other))
-                        .map(other -> isAway(other) ? other.getPeriodic().getHomeId() : other.getNodeId())
-                        .anyMatch(volume.getNodeId()::equals);
-        return home ? with(volume, next -> next.setHomeId(volume.getNodeId())) : volume;
+    /** Records the node that a stack's replicated volume leaves, so that a failback can return it. */
+    public static VolumeRecord leavingHome(VolumeRecord volume) {
+        return isAway(volume) || volume.getStack().isEmpty()
+                ? volume
+                : with(volume, next -> next.setHomeId(volume.getNodeId()));
     }
 
     /** Returns whether the standby has been told to use up its copy. */

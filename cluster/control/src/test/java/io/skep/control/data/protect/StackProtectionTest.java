@@ -11,11 +11,14 @@ import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.activity.ActivityLeases;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.replica.PeriodicCluster;
+import io.skep.control.data.replica.ReplicaCommands;
 import io.skep.control.data.replica.ReplicatedCluster;
+import io.skep.control.data.verdict.ProtectionOutlook;
 import io.skep.control.data.volume.AnonymousVolumes;
 import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
+import io.skep.control.model.Lookups;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -47,6 +50,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Services start on node a. DRBD works on both workers, unless a test says otherwise. */
 final class StackProtectionTest {
@@ -163,6 +168,186 @@ final class StackProtectionTest {
 
         assertThat(volume("data").getReplication().getWanted()).isEqualTo(expected == Method.SYNC);
         assertThat(volume("data").hasPeriodicWish()).isEqualTo(expected == Method.PERIODIC);
+    }
+
+    private void measure(String name, long gibibytes) {
+        ChangeStackProtection.Builder change = ChangeStackProtection.newBuilder();
+        change.getMeasuredBuilder()
+                .putVolumes(
+                        name,
+                        DataMeasurement.newBuilder()
+                                .setSizeBytes(gibibytes << 30)
+                                .setFreeBytes(500L << 30)
+                                .build());
+        nodes.run(command(change));
+    }
+
+    private boolean isMixed(ClusterState state) {
+        return AppMethod.isMixed(state, ProtectionScope.of(state, "shop"));
+    }
+
+    private void forbidTwoMethods() {
+        cluster.invariant = state -> assertThat(isMixed(state)).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"AUTO", "SYNC"})
+    void aDirectoryGivesTheWholeAppPeriodicCopies(Method requested) {
+        nodes.deploy("postgres", "pinned", "data");
+        create(inPlace());
+        forbidTwoMethods();
+
+        protect(requested);
+        new PeriodicCluster(nodes).settle();
+
+        assertThat(volume("data").getProtection().getReason()).endsWith("same moment as /srv/shop/db");
+        assertThat(PeriodicCopies.asOf(volume("data"))).isNotNull().isEqualTo(PeriodicCopies.asOf(volume(BIND)));
+    }
+
+    @Test
+    void aDirectoryThatIsOnlyReadLeavesTheAppSynchronous() {
+        nodes.deploy("postgres", "pinned", "data");
+        ServiceSpec.Builder reader = inPlace();
+        reader.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setReadonly(true);
+        create(reader);
+
+        protect(Method.SYNC);
+
+        assertThat(volume("data").getReplication().getWanted()).isTrue();
+        assertThat(volume(BIND).hasPeriodicWish()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, SYNC", "100, PERIODIC"})
+    void noVolumeIsConvertedBeforeAllAreMeasured(long gibibytes, Method expected) {
+        nodes.deploy("db", "pinned", "data", "photos");
+        protect(Method.AUTO);
+        measure("data", 1);
+        assertThat(volume("data").hasReplication()).isFalse();
+        assertThat(volume("data").getProtection().getUnmeasured()).isFalse();
+
+        measure("photos", gibibytes);
+
+        assertThat(cluster.state().volumes().values())
+                .map(volume -> volume.getProtection().getMethod())
+                .containsExactly(expected, expected);
+    }
+
+    @Test
+    void aLaterVolumeGetsThePeriodicCopiesOfItsApp() {
+        create(inPlace());
+        protect(Method.AUTO);
+        forbidTwoMethods();
+
+        create(spec("cache", Mount.Type.VOLUME, "later"));
+
+        assertThat(volume("later").hasPeriodicWish()).isTrue();
+    }
+
+    @Test
+    void aLaterDirectoryEndsTheReplicasOnlyWhileTheirNodesAreUp() {
+        nodes.deploy("postgres", "pinned", "data");
+        protect(Method.SYNC);
+        nodes.settle();
+        cluster.change(transaction -> transaction.put(Kind.NODE, worker("c").build()));
+        cluster.setNodeState("b", NodeStatus.State.DOWN);
+        forbidTwoMethods();
+
+        create(inPlace());
+        assertThat(volume("data").getReplication().getWanted()).isTrue();
+        assertThat(volume(BIND).getProtection().getReason()).contains("which has a replica of the app, is down");
+
+        cluster.setNodeState("b", NodeStatus.State.READY);
+        new PeriodicCluster(nodes).settle();
+
+        assertThat(PeriodicCopies.asOf(volume("data"))).isNotNull().isEqualTo(PeriodicCopies.asOf(volume(BIND)));
+    }
+
+    @Test
+    void aStoredProtectionKeepsBothMethodsUntilItsOwnerChoosesOne() {
+        nodes.deploy("postgres", "pinned", "data");
+        create(inPlace());
+        protect(Method.SYNC);
+        cluster.change(transaction -> {
+            VolumeRecord.Builder data = volume("data").toBuilder().clearPeriodicWish();
+            data.getReplicationBuilder().setWanted(true);
+            data.getProtectionBuilder().setMethod(Method.SYNC).clearReason();
+            transaction.put(Kind.VOLUME, data.build());
+        });
+
+        protect(Method.SYNC);
+        assertThat(volume("data").getReplication().getWanted()).isTrue();
+        assertThat(new ProtectionOutlook(cluster.state(), "shop").notes())
+                .anyMatch(note -> note.endsWith("run \"skep app protect --method periodic shop\""));
+
+        protect(Method.PERIODIC);
+        assertThat(isMixed(cluster.state())).isFalse();
+    }
+
+    @Test
+    void aCommandForOneVolumeCannotGiveItAnotherMethod() {
+        nodes.deploy("db", "pinned", "data", "logs");
+        PeriodicCluster copies = new PeriodicCluster(nodes);
+        protect(Method.PERIODIC);
+        assertThat(copies.update("data", update -> update.setReplicate(true)))
+                .contains("skep app protect --method sync shop");
+
+        protect(Method.SYNC);
+        assertThat(copies.update("data", update -> update.setReplicate(false))).isNull();
+        assertThat(copies.rejection("data", ChangePeriodicCopy.Builder::getEnableBuilder))
+                .contains("skep app protect --method periodic shop");
+    }
+
+    @Test
+    void theLabelPausesAnAppOnlyIfItsOwnerHasChosenThat() {
+        create(inPlace());
+        assertThat(label("true")).isNull();
+        assertThat(PeriodicCopies.mayPause(volume(BIND))).isFalse();
+
+        assertThat(label("pause=always")).isNull();
+        assertThat(label("every=5m")).isNull();
+        assertThat(PeriodicCopies.mayPause(volume(BIND))).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStackWithOnlyReplicasFailsBack(boolean drain) {
+        nodes.deploy("db", "pinned", "data", "logs");
+        protect(Method.SYNC);
+        nodes.settle();
+        if (drain) {
+            cluster.setAvailability("a", NodeSpec.Availability.DRAIN);
+        } else {
+            cluster.setNodeState("a", NodeStatus.State.DOWN);
+        }
+        nodes.settle();
+        cluster.setNodeState("a", NodeStatus.State.READY);
+        cluster.setAvailability("a", NodeSpec.Availability.ACTIVE);
+        nodes.settle();
+        assertThat(nodes.nodesOf("db")).containsExactly("b");
+
+        List<List<VolumeRecord>> away = new TakeoverSets(cluster.state(), "shop").away();
+        assertThat(away).hasSize(1);
+        new PeriodicCluster(nodes).run(away.getFirst().getFirst().getName(), change -> change.setFailBack(true));
+        nodes.settle();
+
+        assertThat(nodes.nodesOf("db")).containsExactly("a");
+        assertThat(nodes.roles("logs")).isEqualTo("a IN_SYNC b");
+        assertThat(new TakeoverSets(cluster.state(), "shop").away()).isEmpty();
+    }
+
+    @Test
+    void anAdoptedReplicaKnowsItsHome() {
+        nodes.deploy("db", "pinned", "data");
+        protect(Method.SYNC);
+        nodes.settle();
+        cluster.setNodeState("a", NodeStatus.State.DOWN);
+
+        cluster.change(transaction -> ReplicaCommands.adopt(
+                transaction, cluster.world.now(), volume("data"), Lookups.require(cluster.state(), Kind.NODE, "b")));
+        nodes.settle();
+
+        assertThat(volume("data").getPeriodic().getHomeId()).isEqualTo("a");
     }
 
     @Test
@@ -411,8 +596,10 @@ final class StackProtectionTest {
 
     @Test
     void noTaskOrClientReturnsToAConvertedDirectory() {
+        nodes.deploy("search", "pinned", "index");
         create(inPlace().setReplicated(ReplicatedService.newBuilder().setReplicas(3)));
         protect(Method.AUTO);
+        assertThat(volume("index").hasPeriodicWish()).isTrue();
         String name = PathConversion.of(cluster.state(), "shop", "/srv/shop/db").volume();
         Command.Builder activity = Command.newBuilder();
         activity.getChangeActivityBuilder()
@@ -429,13 +616,15 @@ final class StackProtectionTest {
         nodes.run(activity.setChangeActivity(ChangeActivity.newBuilder().setHold(leaseId)));
         cluster.runUntilIdle();
 
-        cluster.invariant = state -> assertThat(state.tasks().values())
+        String serviceId = nodes.service("db").getId();
+        cluster.invariant = state -> assertThat(state.tasksOfService(serviceId))
                 .filteredOn(task -> !TaskStates.isTerminal(task))
                 .allMatch(task ->
                         task.getSpec().getContainer().getMounts(0).getSource().equals(name));
         nodes.run(convert);
         nodes.run(activity.setChangeActivity(ChangeActivity.newBuilder().setEnd(leaseId)));
         assertThat(volume(name).getReplication().getWanted()).isTrue();
+        assertThat(volume("index").getReplication().getWanted()).isTrue();
         unprotect();
         assertThat(update(inPlace())).isNull();
         cluster.advance(Duration.ofSeconds(20));

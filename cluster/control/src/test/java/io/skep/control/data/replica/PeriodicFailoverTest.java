@@ -94,7 +94,7 @@ final class PeriodicFailoverTest {
         nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
         nodes.settle();
         assertThat(nodes.cluster.tasksOf(nodes.replicas.service("web").getId()))
-                .anyMatch(task -> task.getStatus().getErr().contains("skep stack failover shop"));
+                .anyMatch(task -> task.getStatus().getErr().contains("skep app failover shop"));
         assertThat(failOver()).isNull();
         nodes.settleExcept(Role.GRANT_LEASE);
         assertThat(nodes.operations(Role.INSTALL)).isEmpty();
@@ -631,7 +631,7 @@ final class PeriodicFailoverTest {
         nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
         nodes.settle();
         assertThat(Replicas.pair(nodes.volume("data")).getObstacle())
-                .contains("needed for the quorum", "skep stack failover shop");
+                .contains("needed for the quorum", "skep app failover shop");
         nodes.run("photos", change -> change.getFailOverBuilder().setSourceIsOff(true));
         nodes.settle();
         assertThat(nodes.replicas.nodesOf("web")).containsExactly("b");

@@ -36,7 +36,7 @@ final class LossPreviewTest {
         nodes.settle();
         assertThat(outcomes("a"))
                 .containsSubsequence(
-                        "files WAITS: volume uploads is only on this node; skep stack protect shop",
+                        "files WAITS: volume uploads is only on this node; skep app protect shop",
                         "db RETURNS: on host-b, with its data; ",
                         "web STAYS_UP: 2 tasks run on other nodes; ");
         String node = nodes.nodesOf("logs").getFirst();

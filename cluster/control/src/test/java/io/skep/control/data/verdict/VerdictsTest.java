@@ -138,7 +138,7 @@ final class VerdictsTest {
         confirm();
 
         assertThat(verdict()).isEqualTo("would wait: without host-a, db: volume data is only on this node");
-        assertThat(verdicts().list().getLast().hints().getFirst().command()).isEqualTo("skep stack protect base");
+        assertThat(verdicts().list().getLast().hints().getFirst().command()).isEqualTo("skep app protect base");
         loseAsPredicted(AppOutcome.WAITS);
     }
 
@@ -148,7 +148,7 @@ final class VerdictsTest {
         nodes.update("db", spec -> bind(spec, "/srv/config"));
         confirm();
         assertThat(verdict()).isEqualTo("one copy: /srv/config is on only one node");
-        assertThat(nextStep()).isEqualTo("skep stack protect shop");
+        assertThat(nextStep()).isEqualTo("skep app protect shop");
 
         nodes.update("db", spec -> spec.getAnnotationsBuilder().putLabels(SkepLabel.BACKUP_DISPOSABLE.key(), "/bound"));
         confirm();
@@ -209,7 +209,7 @@ final class VerdictsTest {
         Node.Builder board = worker("b");
         board.getDescriptionBuilder().getReplicationBuilder().setDrbdProblem("the kernel lacks DRBD");
         nodes.cluster.change(transaction -> transaction.put(Kind.NODE, board.build()));
-        assertThat(nextStep()).isEqualTo("skep stack protect shop");
+        assertThat(nextStep()).isEqualTo("skep app protect shop");
         nodes.update("db", spec -> spec.getAnnotationsBuilder().clearLabels());
         assertThat(nextStep()).isEqualTo("skep volume replicate data --method periodic");
         assertThat(findings()).as("nothing to notify").isEmpty();
@@ -251,7 +251,7 @@ final class VerdictsTest {
         PeriodicCluster copies = copyPeriodically(PeriodicCluster.manual());
         assertThat(verdict())
                 .startsWith("survives after a command, loses ")
-                .endsWith("after \"skep stack failover shop\"");
+                .endsWith("after \"skep app failover shop\"");
         assertThat(preview().apps().getFirst().losesWritesSince()).isEqualTo(PeriodicCopies.asOf(nodes.volume("data")));
         assertThat(findings()).isEmpty();
 

@@ -1,9 +1,10 @@
-package io.skep.cli.app;
+package io.skep.cli.protect;
 
 import io.skep.apitypes.app.AppRoutes;
 import io.skep.apitypes.app.ProjectSummary;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
+import io.skep.cli.app.NamedApp;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.container.ProjectMember;
 import io.skep.common.label.StackLabels;

@@ -9,8 +9,6 @@ import io.skep.apitypes.volume.StackTakeover;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.FormatOption;
-import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.stack.StackTarget;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.common.label.StackLabels;
 import io.skep.dashboard.report.CommandPlan;
@@ -30,20 +28,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code skep stack failover}: starts a stack on the periodic copy of its data. */
+/** {@code skep app failover}: starts an app on the periodic copy of its data. */
 @Command(
         name = "failover",
         description = {
             "Start an app on its standby's periodic copy, after its node or disk is lost.",
             "States the time since which writes would be lost, and asks. If the old node returns, it keeps its newer files."
         },
-        footer = "skep stack failover shop",
+        footer = "skep app failover shop --node-is-off",
         mixinStandardHelpOptions = true)
-public class StackFailoverCommand implements Callable<Integer>, MayLoseData {
+final class AppFailoverCommand implements Callable<Integer>, MayLoseData {
     private final CommandContext terminal;
 
     @Mixin
-    private StackTarget target = new StackTarget();
+    private AppTarget target = new AppTarget();
 
     @Mixin
     private FormatOption format = new FormatOption();
@@ -61,7 +59,7 @@ public class StackFailoverCommand implements Callable<Integer>, MayLoseData {
             description = "Confirm that the lost node is switched off, where the cluster cannot stop its tasks")
     private boolean nodeIsOff;
 
-    public StackFailoverCommand(CommandContext terminal) {
+    AppFailoverCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
@@ -72,7 +70,7 @@ public class StackFailoverCommand implements Callable<Integer>, MayLoseData {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        String stack = resolve(target.daemon(), target.name(terminal));
+        String stack = target.find(terminal).key();
         CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
         StackTakeover takeover = presentPlan(text, stack);
         if (!dryRun && !takeover.moves().isEmpty()) {
@@ -80,7 +78,7 @@ public class StackFailoverCommand implements Callable<Integer>, MayLoseData {
                 Confirmation.require(text, "nothing has changed");
             }
             Instant oldest = takeover.moves().stream()
-                    .map(StackFailoverCommand::copiedAt)
+                    .map(AppFailoverCommand::copiedAt)
                     .min(Comparator.naturalOrder())
                     .orElseThrow();
             takeover = request(stack, new StackTakeover.Request(oldest, nodeIsOff), false);
@@ -90,11 +88,6 @@ public class StackFailoverCommand implements Callable<Integer>, MayLoseData {
             terminal.printJson(JsonEncoder.object(takeover));
         }
         return 0;
-    }
-
-    /** Returns the stack that a name means. */
-    protected String resolve(DaemonClient daemon, String name) throws IOException {
-        return name;
     }
 
     private StackTakeover presentPlan(CommandContext text, String stack) throws IOException {
@@ -112,7 +105,7 @@ public class StackFailoverCommand implements Callable<Integer>, MayLoseData {
 
     private StackTakeover presentPlan(CommandContext text, String stack, boolean off) throws IOException {
         StackTakeover takeover = request(stack, new StackTakeover.Request(null, off), true);
-        text.present(new CommandPlan.Failover(stack, withSources(stack, takeover)), StackFailoverCommand::lines);
+        text.present(new CommandPlan.Failover(stack, withSources(stack, takeover)), AppFailoverCommand::lines);
         return takeover;
     }
 

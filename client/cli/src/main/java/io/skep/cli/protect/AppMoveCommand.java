@@ -1,10 +1,11 @@
-package io.skep.cli.app;
+package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
+import io.skep.cli.app.NamedApp;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.json.JsonView;

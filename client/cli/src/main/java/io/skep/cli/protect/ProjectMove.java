@@ -1,4 +1,4 @@
-package io.skep.cli.app;
+package io.skep.cli.protect;
 
 import io.skep.apitypes.app.ProjectSummary;
 import io.skep.apitypes.volume.MoveDetails;
@@ -10,7 +10,6 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.cli.protect.ProtectedApp;
 import io.skep.cli.volume.MoveFollower;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.common.container.ProjectMember;

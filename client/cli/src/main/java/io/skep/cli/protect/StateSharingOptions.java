@@ -1,4 +1,4 @@
-package io.skep.cli.app;
+package io.skep.cli.protect;
 
 import com.google.protobuf.ByteString;
 import io.skep.apitypes.backup.StateSharing;

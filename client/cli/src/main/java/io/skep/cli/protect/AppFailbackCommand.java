@@ -11,7 +11,6 @@ import io.skep.apitypes.volume.VolumeMoveRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.stack.StackTarget;
 import io.skep.cli.volume.MoveFollower;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.common.label.StackLabels;
@@ -23,20 +22,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code skep stack failback}: moves a stack's data back to the node that it has failed over from. */
+/** {@code skep app failback}: moves an app's data back to the node that it has failed over from. */
 @Command(
         name = "failback",
         description = {
             "Take an app home to the node and directories that it has failed over from.",
             "Nothing is lost: the tasks stop while the last changes are copied. The move continues if this command is interrupted."
         },
-        footer = "skep stack failback shop",
+        footer = "skep app failback shop",
         mixinStandardHelpOptions = true)
-public class StackFailbackCommand implements Callable<Integer> {
+final class AppFailbackCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
-    private StackTarget target = new StackTarget();
+    private AppTarget target = new AppTarget();
 
     @Mixin
     private FormatOption format = new FormatOption();
@@ -44,13 +43,13 @@ public class StackFailbackCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Show the plan, and change nothing")
     private boolean dryRun;
 
-    public StackFailbackCommand(CommandContext terminal) {
+    AppFailbackCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        String stack = resolve(target.daemon(), target.name(terminal));
+        String stack = target.find(terminal).key();
         CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
         DaemonClient daemon = target.daemon();
         StackTakeover takeover = daemon.api()
@@ -76,8 +75,7 @@ public class StackFailbackCommand implements Callable<Integer> {
                 .flatMap(move -> move.volumes().stream())
                 .toList();
         if (volumes.isEmpty()) {
-            text.out()
-                    .println(ProtectedApp.subject(stack) + " has no periodically copied data that is away from home.");
+            text.out().println(ProtectedApp.subject(stack) + " has no data that is away from home.");
         } else if (!dryRun) {
             ProtectedApp.await(text, daemon, stack, takeover);
             text.out().println(ProtectedApp.subject(stack) + " is back home.");
@@ -87,10 +85,5 @@ public class StackFailbackCommand implements Callable<Integer> {
             terminal.printJson(JsonEncoder.object(takeover));
         }
         return 0;
-    }
-
-    /** Returns the stack that a name means. */
-    protected String resolve(DaemonClient daemon, String name) throws IOException {
-        return name;
     }
 }

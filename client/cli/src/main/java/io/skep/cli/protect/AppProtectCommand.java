@@ -14,9 +14,7 @@ import io.skep.apitypes.volume.UsedData;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.FormatOption;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
-import io.skep.cli.stack.StackTarget;
 import io.skep.cli.volume.PeriodicOptions;
 import io.skep.cli.volume.StatusLines;
 import io.skep.cli.volume.VolumeNames;
@@ -47,17 +45,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code skep stack protect}: shows the plan for a stack's protection, applies it, and waits for the verdict. */
+/** {@code skep app protect}: shows the plan for an app's protection, applies it, and waits for the verdict. */
 @Command(
         name = "protect",
         description = {
-            "Keep all that a stack needs on a second node: its volumes, directories, images and dependencies.",
+            "Keep all that a project or a stack needs on a second node: its volumes, directories, images and dependencies.",
             "Shows the plan and asks. Returns when the copies are complete and the standby has checked that it could start the app."
-                    + " Data that is added later is covered too. An option that you omit keeps its last value."
+                    + " Data that is added later is covered too. An option that you omit keeps its last value.",
+            "All data that the app writes gets one method, so that a failover brings it back as of one moment.",
+            "A project's plan lists what it may get from the standby. If it later needs more, its copies stop until you repeat this command."
         },
-        footer = {"skep stack protect shop", "skep stack protect shop --every 5m --accept-loss 30m"},
+        footer = {
+            "skep app protect shop",
+            "skep app protect shop --share-state",
+            "skep app protect shop --every 5m --accept-loss 30m"
+        },
         mixinStandardHelpOptions = true)
-public class StackProtectCommand implements Callable<Integer>, MayLoseData {
+final class AppProtectCommand implements Callable<Integer>, MayLoseData {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /** After this long with one status, the command says what is pending. */
@@ -69,7 +73,7 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
     private final CommandContext terminal;
 
     @Mixin
-    private StackTarget target = new StackTarget();
+    private AppTarget target = new AppTarget();
 
     @Mixin
     private FormatOption format = new FormatOption();
@@ -91,6 +95,9 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
     @Mixin
     private PeriodicOptions options = new PeriodicOptions();
 
+    @Mixin
+    private StateSharingOptions sharing = new StateSharingOptions();
+
     @Option(
             names = "--convert",
             paramLabel = "PATH",
@@ -107,7 +114,7 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
             description = "Do not wait for the copies")
     private boolean detach;
 
-    public StackProtectCommand(CommandContext terminal) {
+    AppProtectCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
@@ -122,9 +129,10 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
             throw new ParameterException(
                     spec.commandLine(), "--off takes no method, no options of copies and no --convert");
         }
-        String stack = resolve(target.daemon(), target.name(terminal));
+        AppKey app = target.find(terminal);
+        String stack = app.key();
         if (!off) {
-            setDefaults(api(), stack, options);
+            setDefaults(app);
         }
         CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
         ProtectionDetails result = request(stack, true);
@@ -136,7 +144,7 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
                 Confirmation.require(text, "nothing has changed");
             }
             options.approve(result.grants());
-            beforeChange(text);
+            sharing.prepare(text);
             boolean restarts =
                     !directories.isEmpty() || result.data().stream().anyMatch(ProtectionDetails.Data::restarts);
             result = request(stack, false);
@@ -147,7 +155,7 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
                         .at(stack)
                         .withBody(new ProtectionRequest.Conversion(directory)));
             }
-            afterChange(text, api(), result);
+            sharing.apply(text, api(), result);
             if (!detach) {
                 result = await(text, stack, restarts);
             }
@@ -158,19 +166,16 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
         return 0;
     }
 
-    /** Returns the stack that a name means. */
-    protected String resolve(DaemonClient daemon, String name) throws IOException {
-        return name;
+    private void setDefaults(AppKey app) throws IOException {
+        String nodeId = app.readyNodeId(api());
+        if (!nodeId.isEmpty()) {
+            options.forProjectOn(nodeId);
+        }
+        // A manager that still runs 0.6.0 has another default.
+        if (!api().call(StackProtectionRoutes.INSPECT.at(app.key())).enabled()) {
+            options.pauseOnlyUnattended();
+        }
     }
-
-    /** Fills in options whose default is not the cluster's. */
-    protected void setDefaults(ApiClient api, String stack, PeriodicOptions given) throws IOException {}
-
-    /** Runs once the plan has been confirmed. */
-    protected void beforeChange(CommandContext text) throws IOException {}
-
-    /** Runs before the wait for the copies, so that the verdict includes its effect. */
-    protected void afterChange(CommandContext text, ApiClient api, ProtectionDetails result) throws IOException {}
 
     private ApiClient api() {
         return target.daemon().api();
@@ -183,7 +188,7 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
                 : api().call(StackProtectionRoutes.ENABLE
                         .at(stack)
                         .withQuery(query)
-                        .withBody(options.request(api(), method)));
+                        .withBody(options.request(method)));
     }
 
     /** Each service has its own record of a host path, and a path may lie in another. Both are copied once. */
@@ -217,8 +222,8 @@ public class StackProtectCommand implements Callable<Integer>, MayLoseData {
                     .filter(each -> each.hostPath().equals(source))
                     .findFirst()
                     .orElseThrow(() -> new IOException(
-                            "cannot convert " + argument + ": it is no directory in the plan; see \"skep stack protect "
-                                    + plan.stack() + " --dry-run\""));
+                            "cannot convert " + argument + ": it is no directory in the plan; see \"skep app protect "
+                                    + StackLabels.appName(plan.stack()) + " --dry-run\""));
             if (!item.conversionObstacle().isEmpty()) {
                 throw new IOException(printable(item.conversionObstacle()));
             }

@@ -38,16 +38,6 @@ public interface Gossip extends AutoCloseable {
         public boolean isSkep() {
             return meta.startsWith("skep/");
         }
-
-        /** Whether the node answers probes on the tunnel of the routing mesh, which version 1 does not. */
-        public boolean answersMeshProbes() {
-            return isSkep() && !meta.equals("skep/1");
-        }
-
-        /** Whether the node acknowledges announcements. Versions 1 and 2 acknowledge only withdrawals. */
-        public boolean acknowledgesAnnouncements() {
-            return answersMeshProbes() && !meta.equals("skep/2");
-        }
     }
 
     /** The memberlist metadata of Skep nodes. */

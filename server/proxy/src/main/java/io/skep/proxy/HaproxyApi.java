@@ -36,7 +36,7 @@ final class HaproxyApi {
         }
     }
 
-    /** A command must fit into HAProxy's buffer, which is 16 KiB in a process that 0.3.0 has started. */
+    /** A command must fit into HAProxy's buffer, which is 16 KiB by default. */
     private static final int PAYLOAD_MAX = 15_000;
 
     private static final String PROMPT = "\n> ";

@@ -60,7 +60,7 @@ public final class NodeProxy implements AutoCloseable {
 
     private static final String CONFIG_FILE = "config.pb";
 
-    /** Replaces that file while a route has a login, which 0.3.0 would ignore after a downgrade. */
+    /** Up to 0.6.0, a configuration with a login was stored under this name. */
     private static final String LOGIN_CONFIG_FILE = "config-2.pb";
 
     private static final String BLOCKS_FILE = "blocks";
@@ -433,13 +433,8 @@ public final class NodeProxy implements AutoCloseable {
         if (!config.equals(stored)) {
             PrivateFiles.createDirectory(directory);
             AtomicFiles.write(directory.resolve(BLOCKS_FILE), blocks.format().getBytes(StandardCharsets.UTF_8));
-            boolean hasLogin = config.getRoutesList().stream()
-                    .anyMatch(route -> route.getOptions().hasLogin());
-            PrivateFiles.write(
-                    directory.resolve(hasLogin ? LOGIN_CONFIG_FILE : CONFIG_FILE),
-                    config.toByteArray(),
-                    PrivateFiles.Readers.OWNER);
-            Files.deleteIfExists(directory.resolve(hasLogin ? CONFIG_FILE : LOGIN_CONFIG_FILE));
+            PrivateFiles.write(directory.resolve(CONFIG_FILE), config.toByteArray(), PrivateFiles.Readers.OWNER);
+            Files.deleteIfExists(directory.resolve(LOGIN_CONFIG_FILE));
             stored = config;
         }
     }

@@ -79,7 +79,6 @@ final class ProbeClient implements AutoCloseable {
     /**
      * Probes a route. A failure to connect to its backend is {@code NO_CONNECTION}, whatever the cause.
      *
-     * @param method {@code GET} or {@code OPTIONS}, which a proxy of release 0.5.0 does not forward
      * @param onlyIfIdle whether the proxy should skip the request while its clients get good responses
      * @return null if the proxy has skipped it, does not know the route yet, or cannot be reached
      */

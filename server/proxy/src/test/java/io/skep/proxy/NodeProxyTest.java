@@ -134,15 +134,13 @@ class NodeProxyTest {
     }
 
     @Test
-    void storesALoginWhereAnEarlierReleaseDoesNotResumeIt() throws Exception {
+    void resumesALoginUnderItsFormerFileName() throws Exception {
         serve("a.home");
-        assertThat(directory.resolve("config.pb")).exists();
         config.addRoutes(
                 route("a.home", "").setOptions(ProxyOptions.newBuilder().setLogin(RouteLogin.getDefaultInstance())));
         serve("b.home");
-        assertThat(directory.resolve("config.pb")).doesNotExist();
-
         proxy.close();
+        Files.move(directory.resolve("config.pb"), directory.resolve("config-2.pb"));
         new HaproxyProcess(directory).stop();
         proxy = open(PROGRAM, directory, conditions);
         await("401", () -> curl("https://a.home"));

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A gRPC client interceptor that tracks the time of the manager that responded last, using a response header. Docker
- * managers and older Skep managers do not send the header, so their time is unknown. Thread-safe.
+ * managers do not send the header, so their time is unknown. Thread-safe.
  */
 public final class PeerClock implements ClientInterceptor {
     /** Seconds since the epoch. */

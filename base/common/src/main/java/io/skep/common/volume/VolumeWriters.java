@@ -11,10 +11,7 @@ public final class VolumeWriters {
     /** Allows a task to write to a volume that a database server also uses. */
     public static final String MANY = "many";
 
-    /**
-     * The status suffix of a task that waits for its predecessor. A leader before 0.5.0 stops the predecessor only on
-     * this text.
-     */
+    /** The status suffix of a task that waits for its predecessor. */
     public static final String AWAITS_PREDECESSOR = "that task stops first, despite start-first";
 
     private VolumeWriters() {}

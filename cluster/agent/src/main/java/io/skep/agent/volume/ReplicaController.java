@@ -38,7 +38,7 @@ public final class ReplicaController {
     /** How long a primary that cannot mount its replica waits for the standby to take over. */
     private static final Duration HANDOVER_WAIT = Duration.ofSeconds(30);
 
-    /** Each change of the health is a Raft write, and a leader of 0.4.0 records none. */
+    /** Each change of the health is a Raft write. */
     private static final Duration HEALTH_PERIOD = Duration.ofSeconds(5);
 
     private static final long DISK_BYTES_STEP = 16 << 20;
@@ -158,7 +158,7 @@ public final class ReplicaController {
             return withoutDisk(status, peer);
         } else if (pair.getState() == State.RECOVERING || (order.getDemote() && isInSync(status, peer))) {
             stepDown(status, peer, pair.getState() == State.RECOVERING ? Event.IN_SYNC : Event.DEMOTED);
-        } else if (handsOver(order, status, peer)) {
+        } else if (handsOver(status, peer)) {
             device.permit(false);
             if (status.primary()) {
                 device.release();
@@ -175,11 +175,10 @@ public final class ReplicaController {
     }
 
     /** The other replica gets one chance, unless it has just failed too. */
-    private boolean handsOver(ReplicaOrder order, Status status, @Nullable Peer peer) {
+    private boolean handsOver(Status status, @Nullable Peer peer) {
         if (handoverEnd == null
                 && !mountError.isEmpty()
                 && !status.mounted()
-                && order.getUniform()
                 && pair.getState() == State.IN_SYNC
                 && isInSync(status, peer)
                 && !pair.getStandbyHealth().getDamaged()

@@ -66,9 +66,8 @@ final class ReplicaHealer {
      */
     boolean step(ReplicaOrder order, ReplicaHealth health, boolean inSync, boolean mounted) throws IOException {
         boolean checking = isChecking(order.getPair());
-        boolean comparable = order.getUniform() && inSync;
         try {
-            boolean compared = !checking && order.getUniform() && device.compare();
+            boolean compared = !checking && device.compare();
             if (compared
                     && mounted
                     && health.getDifferingBytes() > 0
@@ -77,7 +76,7 @@ final class ReplicaHealer {
                 return true;
             } else if (outcome != null || !(checking || isComparing())) {
                 return false;
-            } else if (!comparable && !primaryChosen && !order.getPeerId().isEmpty()) {
+            } else if (!inSync && !primaryChosen && !order.getPeerId().isEmpty()) {
                 enter(
                         Phase.FAILED,
                         "its standby, which may have the intact copy, is not in sync ;"
@@ -88,7 +87,7 @@ final class ReplicaHealer {
                 failAsDamaged();
             } else if (compared && health.getDifferingBytes() > 0 && !primaryChosen && !device.differsOutsideFiles()) {
                 enter(Phase.FAILED, "its copies differ, and nothing shows which one is right");
-            } else if (compared || !comparable) {
+            } else if (compared || !inSync) {
                 enter(Phase.STOPPING, "");
             }
         } catch (IOException e) {

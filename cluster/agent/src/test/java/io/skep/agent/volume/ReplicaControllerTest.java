@@ -297,7 +297,7 @@ final class ReplicaControllerTest {
 
     @Test
     void aPrimaryThatCannotMountHandsOverOnceUnlessTheOtherHasFailedToo() {
-        order.setUniform(true).getPairBuilder().getStandbyHealthBuilder().setDamaged(true);
+        order.getPairBuilder().getStandbyHealthBuilder().setDamaged(true);
         replica.inSyncWith(PEER);
         replica.mountFails = true;
         assertThat(step(State.IN_SYNC, 1)).containsExactly(PROMOTE, "mount");
@@ -351,7 +351,6 @@ final class ReplicaControllerTest {
 
     private void serveWithDifferences() {
         serve();
-        order.setUniform(true);
         replica.health.setDifferingBytes(4096);
     }
 

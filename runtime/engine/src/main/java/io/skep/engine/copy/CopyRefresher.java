@@ -151,7 +151,7 @@ public final class CopyRefresher {
             throw new IOException("the standby expects " + theirs + " instead of " + ours);
         }
         for (RootSender sender : senders) {
-            sender.agree(greeting.getRoots(theirs.indexOf(sender.name())), greeting.getKeepsEmptied());
+            sender.agree(greeting.getRoots(theirs.indexOf(sender.name())));
         }
     }
 

@@ -51,7 +51,6 @@ final class RootSender implements Closeable {
     private TreeScanner.Stability stability = (_, _) -> false;
     private Duration rereadSpan;
     private boolean changed;
-    private boolean standbyKeepsEmptied;
 
     RootSender(String name, Path path, Path directory, Pass pass) throws IOException {
         this.name = name;
@@ -102,8 +101,7 @@ final class RootSender implements Closeable {
     }
 
     /** Continues from what the standby has. */
-    void agree(RefreshGreeting.Root greeting, boolean keepsEmptied) throws IOException {
-        standbyKeepsEmptied = keepsEmptied;
+    void agree(RefreshGreeting.Root greeting) throws IOException {
         standby = greeting;
         StoredManifest assumed = manifest().stored();
         RoundCheckpoint checkpoint = greeting.getStaged().getCheckpoint();
@@ -187,8 +185,6 @@ final class RootSender implements Closeable {
             throw missing(name);
         } else if (isReplaced()) {
             throw new IOException(name + " was replaced or unmounted during the pass");
-        } else if (!standbyKeepsEmptied && isEmptied(manifest)) {
-            throw new EmptiedRootException(name);
         }
     }
 

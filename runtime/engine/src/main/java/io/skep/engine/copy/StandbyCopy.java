@@ -116,10 +116,8 @@ public final class StandbyCopy {
      * Receives one pass, and returns whether it changed the copy.
      *
      * @param roots the same as the source's; the commit deletes any others
-     * @param keeper without one, the source refuses to send an emptied root
      */
-    public boolean receive(
-            Set<String> roots, CommitGate gate, @Nullable EmptiedKeeper keeper, InputStream in, OutputStream out)
+    public boolean receive(Set<String> roots, CommitGate gate, EmptiedKeeper keeper, InputStream in, OutputStream out)
             throws IOException {
         return new StandbyPass(recover(), new TreeSet<>(roots), keeper, in, out).receive(gate);
     }

@@ -21,13 +21,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /** The standby's side of one pass of a periodic copy. It does not touch the trees before the commit. */
 final class StandbyPass {
     private final StandbyLedger ledger;
     private final Set<String> names;
-    private final StandbyCopy.@Nullable EmptiedKeeper keeper;
+    private final StandbyCopy.EmptiedKeeper keeper;
     private final RecordInput in;
     private final RecordOutput out;
     private Map<String, StandbyRoot.Inspection> trees = Map.of();
@@ -35,7 +34,7 @@ final class StandbyPass {
     StandbyPass(
             StandbyLedger ledger,
             Set<String> names,
-            StandbyCopy.@Nullable EmptiedKeeper keeper,
+            StandbyCopy.EmptiedKeeper keeper,
             InputStream in,
             OutputStream out) {
         this.keeper = keeper;
@@ -73,7 +72,8 @@ final class StandbyPass {
                     root.staging(), round -> recorded.contains(root.staging().resolve(round)));
         }
         trees = ledger.inspect(names);
-        RefreshGreeting.Builder greeting = RefreshGreeting.newBuilder().setKeepsEmptied(keeper != null);
+        // Without it, a source of 0.6.0 refuses to send an emptied root.
+        RefreshGreeting.Builder greeting = RefreshGreeting.newBuilder().setKeepsEmptied(true);
         for (String name : names) {
             if (!ledger.root(name).canResume()) {
                 ledger.discardRounds(ledger.root(name));
@@ -184,11 +184,10 @@ final class StandbyPass {
         gate.beforeCommit();
         TreeWalker.checkInterrupted();
         for (StandbyRoot root : emptied) {
-            Objects.requireNonNull(keeper)
-                    .keep(
-                            root.name(),
-                            tree(root).hasFiles() ? EmptiedFiles.path(root) : null,
-                            root.size().bytes());
+            keeper.keep(
+                    root.name(),
+                    tree(root).hasFiles() ? EmptiedFiles.path(root) : null,
+                    root.size().bytes());
         }
         ledger.save(StandbyCopyRecord.newBuilder()
                 .putAllRoots(roots)

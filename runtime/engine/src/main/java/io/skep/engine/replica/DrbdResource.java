@@ -46,7 +46,6 @@ public final class DrbdResource {
     private final ReplicaFileSystem fileSystem;
     private final ReplicaSpace space;
     private final ReplicaComparison comparison;
-    private boolean uniform;
     private @Nullable Long seedDeadlineNanos;
 
     DrbdResource(DrbdHost host, Path directory, Path runDirectory, int number) {
@@ -87,11 +86,6 @@ public final class DrbdResource {
 
     public boolean isSparse() {
         return Files.exists(directory.resolve(SPARSE));
-    }
-
-    /** Says that the peer is newer than 0.4.0, and so sets its sector size and the digest for comparisons too. */
-    public void setUniform(boolean value) {
-        uniform = value;
     }
 
     public Path directory() {
@@ -227,7 +221,7 @@ public final class DrbdResource {
             Files.deleteIfExists(failureNote());
         }
         // Large sectors allow direct I/O on any disk. The apps of earlier volumes may rely on small ones.
-        String disk = data.attach(isSparse() ? 4096 : uniform ? 512 : 0);
+        String disk = data.attach(isSparse() ? 4096 : 512);
         space.prepareDevice(disk);
         setup(
                 "attach",
@@ -301,11 +295,9 @@ public final class DrbdResource {
                 "--connect-int=5",
                 "--ko-count=3",
                 "--cram-hmac-alg=sha256",
-                "--shared-secret=" + secret));
-        if (uniform || isSparse()) {
-            // DRBD refuses a peer with another setting.
-            arguments.add(COMPARISON_OPTION);
-        }
+                "--shared-secret=" + secret,
+                // DRBD refuses a peer with another setting.
+                COMPARISON_OPTION));
         if (discard) {
             arguments.add("--discard-my-data");
         }

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,6 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /** Both sides of a periodic copy, connected by pipes. Each pass starts from what is on disk, as after a restart. */
 final class RefreshPair {
@@ -41,7 +41,10 @@ final class RefreshPair {
     final SortedMap<String, Path> roots = new TreeMap<>();
     Set<String> mayBeEmpty = Set.of();
     Set<String> replaced = Set.of();
-    StandbyCopy.@Nullable EmptiedKeeper keeper;
+    /** The roots that the standby has been told are emptied, in order. */
+    final List<String> emptied = new ArrayList<>();
+
+    StandbyCopy.EmptiedKeeper keeper = (root, _, _) -> emptied.add(root);
     InstantSource clock = CopySession.LATER;
     CopyRefresher.Pauser pauser = () -> () -> {};
     StandbyCopy.CommitGate gate = () -> {};

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("privileged")
 @Timeout(120)
@@ -200,40 +202,54 @@ final class StandbyCopyTest {
     }
 
     @Test
-    void keepsTheCopyOfARootThatIsEmptiedOrMissing() throws Exception {
+    void keepsTheCopyOfAMissingRoot() throws Exception {
         var _ = pair.refresh();
         String before = pair.listCopy();
         change("rm -r photos; echo row >> db/table");
         assertThatThrownBy(pair::pass).hasMessageStartingWith("photos does not exist");
-        change("mkdir -p photos/thumbnails; rm -r state");
-        assertThatThrownBy(pair::pass)
-                .isInstanceOfSatisfying(
-                        EmptiedRootException.class, e -> assertThat(e.root()).isEqualTo("photos"));
         assertThat(pair.listCopy()).isEqualTo(before);
+
+        change("mkdir -p photos/thumbnails; rm -r state");
+        var _ = pair.refresh();
+        assertThat(pair.emptied).containsExactly("photos");
+    }
+
+    @Test
+    void keepsNothingOfARootThatMayBeEmpty() throws Exception {
+        var _ = pair.refresh();
+        change("rm photos/2026/*");
         pair.mayBeEmpty = Set.of("photos");
+
         var _ = pair.refresh();
+
+        assertThat(pair.emptied).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        echo 1 > photos/.mounted; touch photos/lock | true
+        echo started > photos/log                   | true
+        tar cf photos/2026.tar 2026                 | false
+        """)
+    void countsARootAsEmptiedIfOnlyMarkersOrALogAreLeft(String left, boolean emptied) throws Exception {
+        change("for i in $(seq 30); do echo $i > photos/2026/$i.xmp; done");
+        var _ = pair.refresh();
+        change("mv photos/2026 .; " + left);
+
+        var _ = pair.refresh();
+
+        assertThat(pair.emptied.contains("photos")).isEqualTo(emptied);
     }
 
     @Test
-    void countsARootAsEmptiedIfOnlyMarkersOrALogAreLeft() throws Exception {
-        var _ = pair.refresh();
-        change("mv photos/2026 .; echo 1 > photos/.mounted; touch photos/lock");
-        assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
-        change("mv 2026 photos; for i in $(seq 30); do echo $i > photos/2026/$i.xmp; done");
-        var _ = pair.refresh();
-        change("mv photos/2026 .; echo started > photos/log");
-        assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
-        change("tar cf photos/2026.tar 2026");
-        var _ = pair.refresh();
-    }
-
-    @Test
-    void sendsNoEmptiedRootToANewStandby() throws Exception {
+    void tellsANewStandbyThatARootIsEmptied() throws Exception {
         var _ = pair.refresh();
         StandbyCopy.delete(pair.target.resolve("copy"));
         change("rm photos/2026/*");
-        assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
-        assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
+
+        var _ = pair.refresh();
+
+        assertThat(pair.emptied).containsExactly("photos");
     }
 
     @Test

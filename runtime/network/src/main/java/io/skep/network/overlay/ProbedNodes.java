@@ -63,7 +63,7 @@ final class ProbedNodes {
                         windows == null
                                 ? addresses.getOrDefault(member.name(), List.of())
                                 : RemoteEndpoints.addresses(windows),
-                        vtep != null && member.answersMeshProbes() ? KernelServiceNetwork.probeAddress(vtep) : null,
+                        vtep != null && member.isSkep() ? KernelServiceNetwork.probeAddress(vtep) : null,
                         windows == null ? null : Subnet.address(windows.getTunnelEndpointIp())));
             }
         }

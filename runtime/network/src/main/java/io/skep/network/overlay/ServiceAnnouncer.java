@@ -167,7 +167,7 @@ final class ServiceAnnouncer {
     /** Whether this node and another acknowledge the announcement of such a record to each other. */
     private boolean isAcknowledged(EndpointRecord record, String node) {
         Gossip.Member member = bindings.members().get(node);
-        return !record.getServiceId().isEmpty() && member != null && member.acknowledgesAnnouncements();
+        return !record.getServiceId().isEmpty() && member != null && member.isSkep();
     }
 
     private void gossipLatestEndpoint(JoinedNetwork joined, String endpointId) {

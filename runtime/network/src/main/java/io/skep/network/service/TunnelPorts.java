@@ -11,8 +11,8 @@ import java.util.Set;
  * Numbers a task's ports inside the tunnel of the routing mesh. All nodes derive the same numbers from the task's list.
  *
  * <p>An ingress port keeps its published number. A bound port gets the lowest free one instead: a task may have one
- * published number on several addresses, and nodes of earlier releases still send to the published number while an
- * update turns an ingress port into a bound one.
+ * published number on several addresses, and nodes that have not seen the change still send to the published number
+ * while an update turns an ingress port into a bound one.
  */
 final class TunnelPorts {
     private TunnelPorts() {}

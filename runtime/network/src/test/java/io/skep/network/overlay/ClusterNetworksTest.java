@@ -220,8 +220,8 @@ final class ClusterNetworksTest {
     }
 
     @Test
-    void announcementDoesNotWaitForOlderReleases() throws IOException {
-        hub.meta = "skep/2";
+    void announcementDoesNotWaitForDockerEngines() throws IOException {
+        hub.meta = "";
         var _ = joinBothAndDelayGossip();
 
         assertThat(other.announce(WEB.id(), "y", task("y", null))).isCompleted();

@@ -22,7 +22,6 @@ final class DrbdGuest {
     /** Usage: {@code DrbdGuest OWN-ADDRESS PEER-ADDRESS}. */
     public static void main(String[] addresses) throws IOException {
         DrbdResource resource = new DrbdHost(Path.of("/var/lib/replicas"), Path.of("/run/replicas")).resource("v", 3);
-        resource.setUniform(true);
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             try {

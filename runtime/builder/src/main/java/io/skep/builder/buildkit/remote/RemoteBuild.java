@@ -261,7 +261,7 @@ final class RemoteBuild {
                 ClientInterceptors.intercept(node, MetadataUtils.newAttachHeadersInterceptor(named)));
         Map<String, String> own = new LinkedHashMap<>(options);
         own.put("platform", platform);
-        // This node writes the attestations, and older nodes reject the option.
+        // This node writes the attestations.
         own.keySet().removeIf(option -> option.startsWith(Provenance.ATTEST));
         var planned = build.solve(io.skep.buildkit.gateway.SolveRequest.newBuilder()
                 .setFrontend("dockerfile.v0")

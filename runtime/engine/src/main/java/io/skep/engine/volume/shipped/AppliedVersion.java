@@ -24,7 +24,6 @@ record AppliedVersion(Phase phase, String tree, long overwrite, long owner, Edit
     private static final Pattern FORMAT =
             Pattern.compile("(FILLING|UPDATING|COMPLETE) (-|sha256:[0-9a-f]{64}) ([0-9]{1,18}) (-1|[0-9]{1,10})");
 
-    /** A second attribute, because earlier releases accept no further field in the first. */
     private static final String EDITS_ATTRIBUTE = "trusted.skep.edits";
 
     private static final Pattern EDITS_FORMAT =

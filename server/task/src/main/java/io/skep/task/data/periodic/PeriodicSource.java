@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.engine.copy.CopyRefresher;
-import io.skep.engine.copy.EmptiedRootException;
 import io.skep.engine.copy.TreeSize;
 import io.skep.task.data.lease.SourceLeases;
 import io.skep.task.data.path.BoundPath;
@@ -237,12 +236,6 @@ final class PeriodicSource implements VolumeWorker {
                         outcome.sentBytes(),
                         outcome.paused().toMillis());
             }
-        } catch (EmptiedRootException e) {
-            List<VolumeClaim> emptied = operation.getVolumesList().stream()
-                    .filter(claim -> ClaimedPaths.source(claim).equals(e.root()))
-                    .toList();
-            emptied.forEach(claim -> report.addEmptied(claim.getName()));
-            throw new IOException(refusal(emptied.getFirst(), "has been emptied or replaced"), e);
         } finally {
             measuring.interrupt();
             // A later report would replace that of the outcome.

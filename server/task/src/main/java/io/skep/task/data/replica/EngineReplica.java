@@ -74,13 +74,11 @@ final class EngineReplica implements ReplicaDevice {
         this.volumes = volumes;
         this.containers = containers;
         this.encryption = encryption;
-        resource.setUniform(order.getUniform());
     }
 
     /** Takes a newer order of the same operation. */
     void update(ReplicaOrder next) {
         order = next;
-        resource.setUniform(next.getUniform());
     }
 
     DrbdResource resource() {

@@ -26,7 +26,7 @@ declare namespace Command {
     VolumeRemoval: { Volumes: { Name: string; Copies: Api.Volume['Copies']; LastBackup?: string }[]; Kept: Record<string, string> };
     Rollback: {
       Stack: string;
-      Action: 'return' | 'nothing' | 'cancel' | 'await' | 'abandon' | 'undo' | 'undo_with_data';
+      Action: 'return' | 'nothing' | 'cancel' | 'await' | 'abandon';
       Target: Version;
       DataFrom?: Version;
       Changes: string[];

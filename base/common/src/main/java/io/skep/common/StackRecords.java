@@ -2,7 +2,10 @@ package io.skep.common;
 
 import java.util.regex.Pattern;
 
-/** The names of the config in which {@code skep stack deploy} records what a rollback returns to. */
+/**
+ * Recognizes the configs in which clients before 0.4.0 stored the previous specs of a stack. One stays, with the files
+ * and versions that its labels name, until the stack's next deployment.
+ */
 public final class StackRecords {
 
     private static final String INFIX = "_skep-rollback-";
@@ -10,20 +13,7 @@ public final class StackRecords {
 
     private StackRecords() {}
 
-    public static String name(String stack, long number) {
-        return stack + INFIX + number;
-    }
-
-    /** Identifies a record by its name, which cannot change after the manager has validated the content. */
     public static boolean isRecord(String configName) {
         return configName.contains(INFIX) && NAME.matcher(configName).matches();
-    }
-
-    public static String previousName(String recordName) {
-        return recordName.substring(0, recordName.lastIndexOf('-') + 1) + (number(recordName) - 1);
-    }
-
-    public static long number(String recordName) {
-        return Long.parseLong(recordName.substring(recordName.lastIndexOf('-') + 1));
     }
 }

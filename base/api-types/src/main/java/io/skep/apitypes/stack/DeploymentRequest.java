@@ -14,18 +14,18 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutSeconds the time for the services to become healthy; 300 if omitted, and at most 24 hours
  * @param origin where the changes come from, for messages
  * @param key a repeated request with the same key returns the first deployment
- * @param objects the objects that the leader cleans up; since 0.4.0
+ * @param objects the objects that the leader cleans up
  * @param plain whether to update the services without copying their data; they change once their nodes have the new
  *     images
  * @param detached with {@code Plain}: no client follows it, so a rollback sends a notification
  * @param keepFailed with {@code Plain}: never roll back
  * @param keepFailedServices with {@code Plain}: the services whose failure causes no rollback
- * @param copyIfCheap with {@code Plain}, from feature level 7: before a new image starts, copy the data that is cheap
- *     to copy; implies {@code KeepFailed}, and gives the stack the policy of {@code skep compose}
+ * @param copyIfCheap with {@code Plain}: before a new image starts, copy the data that is cheap to copy; implies
+ *     {@code KeepFailed}, and gives the stack the policy of {@code skep compose}
  * @param copyBeforeImage with {@code CopyIfCheap} and no services: only take the copy, because a one-off task is about
  *     to run this image
- * @param source from feature level 7: the files to store with it, which needs the operator role for the stack; if
- *     omitted, the stack keeps its files
+ * @param source the files to store with it, which needs the operator role for the stack; if omitted, the stack keeps
+ *     its files
  * @param followsPolicy with {@code Plain} and without {@code CopyIfCheap}: the stack's policy decides on the copy and
  *     the rollback; since 0.6.0
  */
@@ -49,7 +49,7 @@ public record DeploymentRequest(
      *
      * @param spec Docker's service spec
      * @param registryAuth credentials as in {@code X-Registry-Auth}; if empty, the service keeps its own
-     * @param state the state that it gets together with the spec, from feature level 7; if omitted, it keeps its own
+     * @param state the state that it gets together with the spec; if omitted, it keeps its own
      */
     public record Service(
             JsonView spec, String registryAuth, @Nullable RunState state) {
@@ -64,7 +64,6 @@ public record DeploymentRequest(
      * The IDs of networks, secrets and configs.
      *
      * @param created removed if the deployment is undone
-     * @param replaced removed if the deployment stays
      */
-    public record ObjectIds(List<String> created, List<String> replaced) {}
+    public record ObjectIds(List<String> created) {}
 }

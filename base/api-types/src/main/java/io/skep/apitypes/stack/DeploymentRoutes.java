@@ -18,9 +18,7 @@ public final class DeploymentRoutes {
      *
      * <p>A safe update needs the operator role for the stack, and is limited to 200 services and 4 MiB of old and new
      * specs. A plain deployment is limited to between 4 and 16 MiB, by the leader's heap, and without a {@code Key}
-     * needs the role only for the services that it changes. Managers of 0.4.0 limit it to 1,000 services and 4 MiB, and
-     * require the role for the stack. Beyond these limits, {@code skep stack deploy} makes a plain deployment's changes
-     * itself.
+     * needs the role only for the services that it changes.
      */
     public static final ApiRoute<None, DeploymentRequest, StackDeployment> START = ApiRoute.of(
                     "POST", "/skep/stacks/{name}/updates")
@@ -46,16 +44,6 @@ public final class DeploymentRoutes {
             ApiRoute.of("GET", "/skep/stacks/{name}/rollbacks/preview")
                     .withQuery(StackRollbackRequest.Query.class)
                     .returnsList(StackDeployment.class);
-
-    /**
-     * Undoes the last safe update, with its data. It equals {@code rollbacks} with {@code Data} and without {@code To},
-     * and also exists on 0.3.0.
-     */
-    public static final ApiRoute<None, DataRollbackRequest, StackDeployment> ROLL_BACK_DATA = ApiRoute.of(
-                    "POST", "/skep/stacks/{name}/rollback")
-            .takes(DataRollbackRequest.class)
-            .returns(StackDeployment.class)
-            .withStatus(201, 200);
 
     /** Undoes the deployment in progress. */
     public static final ApiRoute<StackDeployment.CancelQuery, None, StackDeployment> CANCEL = ApiRoute.of(

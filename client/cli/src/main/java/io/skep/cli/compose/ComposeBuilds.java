@@ -58,10 +58,7 @@ final class ComposeBuilds {
                     : available(service, policy);
             if (image.isEmpty() && allowed) {
                 image = Optional.of(build(service, List.of()));
-            } else if (image.isEmpty()
-                    && service.image().isEmpty()
-                    && session.api().features().allDeployments()) {
-                // An older manager cannot tell, so there the planner keeps the deployed image.
+            } else if (image.isEmpty() && service.image().isEmpty()) {
                 throw new IOException(
                         "the image of service " + service.name() + " has not been built; omit --no-build");
             }

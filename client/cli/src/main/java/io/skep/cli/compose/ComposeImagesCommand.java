@@ -109,10 +109,7 @@ final class ComposeImagesCommand extends ComposeVerb {
 
     private List<Row> rows(ComposeSession session) throws IOException {
         String stack = session.name();
-        List<ReplicaImage> replicas = session.api().find(StackRoutes.IMAGES.at(stack));
-        if (replicas == null) {
-            throw new IOException("this manager cannot list a stack's images; upgrade Skep, or run: skep service ls");
-        }
+        List<ReplicaImage> replicas = session.api().call(StackRoutes.IMAGES.at(stack));
         Map<String, JsonView> specs = new HashMap<>();
         session.api()
                 .list("services", stack)

@@ -21,7 +21,7 @@ final class ComposeProjectGuard {
 
     /**
      * Fails if Docker Compose runs the session's project on the connected node, and there is no stack. Stopped
-     * containers get a warning: a deployment beside them is how earlier releases moved a project.
+     * containers get a warning: a deployment beside them may be meant to replace them.
      */
     static void check(ComposeSession session) throws IOException {
         String name;

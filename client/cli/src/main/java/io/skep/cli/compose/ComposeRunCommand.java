@@ -33,7 +33,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -159,10 +158,6 @@ final class ComposeRunCommand extends ComposeVerb {
                 session.report(isNew, diagnostics -> deployment.plan(deployment.model(diagnostics), diagnostics));
         StackPlan.ServiceStep step = plan.services().getFirst();
         CommandContext withVariables = terminal.withEnvironment(project.variables());
-        if (session.api().features().level() < RunOptions.VARIANT_LEVEL) {
-            requireDeployedSpec(plan);
-            return options.run(withVariables, session.api(), deployed(session, step), null, command);
-        }
         RunSpec own = provide(session, deployment, plan);
         RunSpec spec = mounts.addTo(
                 own.withPortsOf(servicePorts ? own : published)
@@ -262,22 +257,6 @@ final class ComposeRunCommand extends ComposeVerb {
 
     private static ServiceTarget deployed(ComposeSession session, StackPlan.ServiceStep step) throws IOException {
         return new ServiceTarget(session.api().get(ApiObjects.path("service", step.name())), null);
-    }
-
-    /** Older managers run only the spec that they have. */
-    private void requireDeployedSpec(StackPlan plan) throws IOException {
-        boolean plain = !detach
-                && !servicePorts
-                && !useAliases
-                && containerName.isEmpty()
-                && labels.isEmpty()
-                && Stream.of(ports, addedCapabilities, droppedCapabilities).allMatch(List::isEmpty);
-        if (!plain || plan.changesServices()) {
-            throw new IOException((plain
-                            ? "running files that differ from the deployed service"
-                            : "--detach, or giving the container ports, names, labels or capabilities,")
-                    + " needs Skep 0.5.0 on all managers; upgrade them, or run the deployed version with skep run");
-        }
     }
 
     private static String volumeName(ComposeProject project, String given) {

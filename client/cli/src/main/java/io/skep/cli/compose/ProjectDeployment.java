@@ -21,7 +21,6 @@ import io.skep.compose.deploy.StackPlanner;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.ProjectPaths;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.ship.ProjectDigestCache;
 import io.skep.compose.spec.BindOptions;
 import io.skep.compose.spec.DeployedStack;
@@ -265,13 +264,8 @@ final class ProjectDeployment {
         StackApi api = session.api();
         // Ask before an attached command takes Ctrl-C for a request to stop the project.
         api.confirmWidenings(plan.widenings());
-        ComposeDeployer deployer = new ComposeDeployer(
-                api,
-                new ClientSideEngine(api, session::progress),
-                plan,
-                waitTimeout,
-                session.terminal().clock(),
-                session::progress);
+        ComposeDeployer deployer =
+                new ComposeDeployer(api, plan, waitTimeout, session.terminal().clock(), session::progress);
         if (quietPull) {
             deployer.hideDownloads();
         }

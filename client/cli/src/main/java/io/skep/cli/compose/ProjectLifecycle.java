@@ -31,10 +31,6 @@ final class ProjectLifecycle {
     }
 
     void takeDown(List<ServiceTarget> services) throws IOException, InterruptedException {
-        if (!services.isEmpty() && !session.api().features().allDeployments()) {
-            throw new IOException(
-                    "removing a service's containers needs feature level 7 on all managers; upgrade Skep on them, or run skep compose stop, which keeps the ports");
-        }
         if (!session.dryRun()) {
             session.api()
                     .confirmRemoval(

@@ -4,8 +4,6 @@ import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.cli.ps.ListedContainer;
 import io.skep.cli.service.ServiceOrder;
 import io.skep.cli.service.ServiceTarget;
-import io.skep.cli.service.TaskProgress;
-import io.skep.cli.service.TaskWaitOptions;
 import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DependencyEntry;
 import io.skep.compose.deploy.DeployedService;
@@ -29,11 +27,7 @@ final class ProjectStart {
     private final ProjectDeployment deployment;
     private final SelectedServices services;
     private final List<ListedContainer> before;
-    private final int timeoutSeconds;
-    private final Set<String> earlierTasks = new HashSet<>();
-
-    /** Null if the managers cannot tell when a container has started, so that its task is awaited instead. */
-    private final @Nullable StartWatch watch;
+    private final StartWatch watch;
 
     /** @param timeoutSeconds 0 for no limit */
     ProjectStart(
@@ -47,17 +41,11 @@ final class ProjectStart {
         this.lifecycle = new ProjectLifecycle(session, graceSeconds);
         this.services = services;
         this.before = services.containers(session);
-        this.timeoutSeconds = timeoutSeconds;
         this.deployment = session.deployment(keys);
         Duration timeout = timeoutSeconds > 0 ? Duration.ofSeconds(timeoutSeconds) : null;
         deployment.timeouts(timeout, graceSeconds);
-        if (session.api().features().allDeployments()) {
-            watch = new StartWatch(
-                    session.api(), session.name(), timeout, session.terminal().clock(), session::progress);
-        } else {
-            watch = null;
-            session.api().list("tasks", session.name()).forEach(task -> earlierTasks.add(task.text("ID")));
-        }
+        watch = new StartWatch(
+                session.api(), session.name(), timeout, session.terminal().clock(), session::progress);
     }
 
     /** Starts the services that do not run. The leader holds each task until its dependencies are up. */
@@ -153,16 +141,6 @@ final class ProjectStart {
             return;
         }
         List<String> names = started.stream().map(ServiceTarget::name).toList();
-        if (watch == null) {
-            new TaskWaitOptions(timeoutSeconds)
-                    .await(
-                            session.terminal(),
-                            session::progress,
-                            names,
-                            "starting",
-                            name -> TaskProgress.ofStart(session.api(), name, earlierTasks, true));
-            return;
-        }
         // A dependency that fails would hold the tasks for ever.
         Set<String> healthy = started.stream()
                 .flatMap(each -> DependencyEntry.of(each.service().fields("Spec")).stream())

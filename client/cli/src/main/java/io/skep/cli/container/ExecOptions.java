@@ -7,7 +7,6 @@ import io.skep.cli.service.ServiceTarget;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
-import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -70,16 +69,7 @@ public final class ExecOptions {
         request.put("Privileged", privileged);
         // Otherwise the node would hold back Ctrl-P.
         request.put("DetachKeys", "none");
-        try {
-            return api.post(container + "/exec", request);
-        } catch (ApiStatusException e) {
-            if (!String.valueOf(e.getMessage()).contains("detach keys")) {
-                throw e;
-            }
-            // An older node.
-            request.remove("DetachKeys");
-            return api.post(container + "/exec", request);
-        }
+        return api.post(container + "/exec", request);
     }
 
     private static int exitCode(ApiClient api, String path) throws IOException {

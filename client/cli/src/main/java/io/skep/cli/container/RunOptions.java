@@ -34,8 +34,6 @@ import picocli.CommandLine.Spec;
 
 /** The options of {@code skep run} and {@code skep compose run}, and the one-off task that they describe. */
 public final class RunOptions {
-    /** The feature level at which a command can have another spec than its service. */
-    public static final int VARIANT_LEVEL = 7;
 
     private static final long LAST_OUTPUT_SECONDS = 1;
 
@@ -69,10 +67,6 @@ public final class RunOptions {
     /** Checks the options. Call it first, before anything changes. */
     public AddedMounts prepare(CommandContext context, StackApi api) throws IOException {
         entrypointWords = splitEntrypoint();
-        if (hasMounts() && api.features().level() < VARIANT_LEVEL) {
-            throw new IOException(
-                    "--volume needs Skep 0.5.0 on all managers; upgrade them, or " + AddedMounts.alternatives());
-        }
         AddedMounts mounts = new AddedMounts(context, api, volumes);
         needsThisNode = mounts.needsThisNode();
         return mounts;

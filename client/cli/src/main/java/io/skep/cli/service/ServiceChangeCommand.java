@@ -12,10 +12,10 @@ import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackPlan;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.dashboard.report.CommandPlan;
 import io.skep.dashboard.report.MayLoseData;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiStatusException;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -101,24 +101,30 @@ abstract class ServiceChangeCommand extends ApiCommand {
                 name -> TaskProgress.ofStart(api, name, earlier, rollback));
     }
 
-    /** Sends the change as a deployment by the stack's policy, unless the managers are too old to take it. */
+    /** Sends the change as a deployment by the stack's policy. */
     final void deploy(ApiClient api, ServiceTarget target, String registryAuth, ApiObjects.SpecChange change)
             throws IOException, InterruptedException {
         try (StackApi stacks = stackApi()) {
-            if (dryRun || !stacks.features().allDeployments()) {
+            if (dryRun) {
                 submit(api, target, registryAuth, change);
                 return;
             }
             JsonView service = api.get(ApiObjects.path("service", target.name()));
             StackOutput output = new StackOutput(terminal);
             try {
-                new StackDeployer(stacks, new ClientSideEngine(stacks, output::print), output::print)
+                new StackDeployer(stacks, output::print)
                         .deploy(
                                 StackPlan.ofService(service, change.apply(service), registryAuth),
                                 new StackDeployer.Submission(StackDeployer.Kind.BY_POLICY),
                                 wait.forDeployment(terminal, output::print));
             } catch (DeployFailedException e) {
                 throw output.explain(e);
+            } catch (ApiStatusException e) {
+                if (e.status() != 501) {
+                    throw e;
+                }
+                // A Docker Engine has no deployments.
+                submit(api, target, registryAuth, change);
             }
         }
     }

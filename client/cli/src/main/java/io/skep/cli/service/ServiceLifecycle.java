@@ -1,22 +1,15 @@
 package io.skep.cli.service;
 
-import io.skep.apitypes.ApiRoute;
-import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.service.ServiceChange;
 import io.skep.apitypes.service.ServiceChange.Action;
 import io.skep.apitypes.service.ServiceRoutes;
-import io.skep.apitypes.service.ServiceRoutes.StateQuery;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
-import io.skep.http.ManagerFeatures;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Has the leader start, stop or take down services. For managers before 0.6.0, it sends each change itself. */
+/** Has the leader start, stop or take down services. */
 public final class ServiceLifecycle {
     /** Waits for the tasks of the named services. */
     @FunctionalInterface
@@ -47,57 +40,25 @@ public final class ServiceLifecycle {
         List<ServiceTarget> ordered = ServiceOrder.stages(ServiceOrder.withStoppedDependencies(services, all)).stream()
                 .flatMap(List::stream)
                 .toList();
-        if (leaderOrders()) {
-            return submit(Action.START, ordered).stream().flatMap(List::stream).toList();
-        }
-        for (ServiceTarget service : dryRun ? List.<ServiceTarget>of() : ordered) {
-            api.call(ServiceRoutes.START.at(reference.apply(service)));
-        }
-        return ordered.stream().map(ServiceTarget::name).toList();
+        return submit(Action.START, ordered).stream().flatMap(List::stream).toList();
     }
 
     /** Stops services, each before those that it depends on. A dry run only passes the names to the wait. */
     public void stop(List<ServiceTarget> services, StageWait wait) throws IOException, InterruptedException {
-        end(Action.STOP, ServiceRoutes.STOP, services, wait);
+        end(Action.STOP, services, wait);
     }
 
     public void takeDown(List<ServiceTarget> services, StageWait wait) throws IOException, InterruptedException {
-        end(Action.DOWN, ServiceRoutes.DOWN, services, wait);
+        end(Action.DOWN, services, wait);
     }
 
-    private void end(Action action, ApiRoute<StateQuery, ?, ?> route, List<ServiceTarget> services, StageWait wait)
+    private void end(Action action, List<ServiceTarget> services, StageWait wait)
             throws IOException, InterruptedException {
         List<List<ServiceTarget>> stages = ServiceOrder.stages(services).reversed();
-        if (leaderOrders()) {
-            for (List<String> stage :
-                    submit(action, stages.stream().flatMap(List::stream).toList())) {
-                wait.await(stage);
-            }
-            return;
+        for (List<String> stage :
+                submit(action, stages.stream().flatMap(List::stream).toList())) {
+            wait.await(stage);
         }
-        StateQuery query = new StateQuery(Objects.toString(graceSeconds, ""));
-        // A restricted path goes last, or the route of a shorter one would get its requests in the meantime.
-        List<ServiceTarget> deferred = new ArrayList<>();
-        for (List<ServiceTarget> stage : stages) {
-            List<String> sent = new ArrayList<>();
-            for (ServiceTarget service : stage) {
-                var call = route.at(reference.apply(service)).withQuery(query);
-                if (dryRun || api.sendUnlessWidening(ApiRequest.of(call))) {
-                    sent.add(service.name());
-                } else {
-                    deferred.add(service);
-                }
-            }
-            wait.await(sent);
-        }
-        for (ServiceTarget service : deferred) {
-            api.call(route.at(reference.apply(service)).withQuery(query));
-            wait.await(List.of(service.name()));
-        }
-    }
-
-    private boolean leaderOrders() throws IOException {
-        return new ClusterFeatures(ManagerFeatures.level(api)).changesServicesTogether();
     }
 
     private List<List<String>> submit(Action action, List<ServiceTarget> services) throws IOException {

@@ -14,7 +14,6 @@ import io.skep.dashboard.report.DataLoss;
 import io.skep.dashboard.report.MayLoseData;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
-import io.skep.http.ManagerFeatures;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -135,8 +134,6 @@ final class ServiceUpdateCommand extends ServiceChangeCommand implements MayLose
     @Override
     protected void run(ApiClient api) throws IOException, InterruptedException {
         ServiceTarget target = resolve(api, name);
-        ManagerFeatures.requireLabels(
-                api, addedLabels.stream().map(label -> label.split("=", 2)[0]).toList());
         String auth = withRegistryAuth
                 ? new DockerLogins(terminal.environment())
                         .headerFor(

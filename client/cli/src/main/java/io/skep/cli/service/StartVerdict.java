@@ -8,10 +8,8 @@ import io.skep.cli.engine.ApiObjects;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.common.text.ShellWords;
-import io.skep.compose.deploy.StackDeployer;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
-import io.skep.http.ManagerFeatures;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,7 +62,7 @@ public final class StartVerdict {
     /** Returns a warning for each service that is still pending after a minute, or that keeps failing as before. */
     public List<String> await(Collection<String> services) throws IOException, InterruptedException {
         List<Judged> judged = new ArrayList<>();
-        for (String name : ManagerFeatures.level(api) < StackDeployer.LEADER_LEVEL ? List.<String>of() : services) {
+        for (String name : services) {
             Stream.ofNullable(judged(name)).forEach(judged::add);
         }
         Map<String, String> settled = new TreeMap<>();

@@ -21,19 +21,12 @@ record RollbackPreview(StackApi api, String stack) {
     private static final Version NO_VERSION = new Version(0, "", null);
 
     /** @param active the deployment in progress, if the command would end it */
-    Rollback plan(
-            StackRollback rollback,
-            @Nullable StackDeployment active,
-            @Nullable Long number,
-            boolean data,
-            boolean abandon)
+    Rollback plan(@Nullable StackDeployment active, @Nullable Long number, boolean data, boolean abandon)
             throws IOException {
         if (active != null) {
             return ending(active, abandon);
         } else if (abandon) {
             throw new IOException("stack " + stack + " has no safe update in progress");
-        } else if (number == null && !rollback.followsHistory(data)) {
-            return withoutDetails(data ? Action.UNDO_WITH_DATA : Action.UNDO, NO_VERSION);
         }
         List<StackDeployment> planned = api.call(DeploymentRoutes.PREVIEW_ROLLBACK
                 .at(stack)
@@ -96,8 +89,6 @@ record RollbackPreview(StackApi api, String stack) {
             case AWAIT -> "Would wait for deployment " + number + ", which is already rolling back";
             case ABANDON ->
                 "Would end deployment " + number + ", and start the stack with its specs and data as they are";
-            case UNDO -> "Would undo the last deploy; the data stays as it is";
-            case UNDO_WITH_DATA -> "Would undo the last safe update, and keep later writes only as old data";
         };
     }
 }

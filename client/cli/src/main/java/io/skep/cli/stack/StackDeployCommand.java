@@ -10,7 +10,6 @@ import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.file.ComposeProject;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.util.Map;
@@ -87,7 +86,7 @@ final class StackDeployCommand implements Callable<Integer> {
             StackDeployer.Waiting waiting = new StackDeployer.Waiting(
                     detach, !noRollback, wait.timeout(), terminal.clock(), wait.progress(output));
             try {
-                new StackDeployer(api, new ClientSideEngine(api, output::print), output::print)
+                new StackDeployer(api, output::print)
                         .deploy(
                                 plan,
                                 new StackDeployer.Submission(safe ? StackDeployer.Kind.SAFE : StackDeployer.Kind.PLAIN),

@@ -68,13 +68,10 @@ final class StackFetchCommand implements Callable<Integer> {
     }
 
     private StackFiles read(StackApi api, String stack, List<String> warnings) throws IOException {
-        StoredSource stored = api.features().storesFiles()
-                ? api.call(DeploymentRoutes.SOURCE
-                        .at(stack)
-                        .withQuery(new StoredSource.Query(Objects.toString(deployment, ""))))
-                : null;
-        StackFiles files = stored == null ? null : stored.project();
-        if (stored != null && files != null && !files.files().isEmpty()) {
+        StoredSource stored = api.call(
+                DeploymentRoutes.SOURCE.at(stack).withQuery(new StoredSource.Query(Objects.toString(deployment, ""))));
+        StackFiles files = stored.project();
+        if (files != null && !files.files().isEmpty()) {
             stored.otherChanges()
                     .forEach(entry -> warnings.add("the files lack the changes of deployment " + entry.number() + ": "
                             + String.join("; ", entry.changes())));

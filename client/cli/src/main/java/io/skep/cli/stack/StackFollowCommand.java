@@ -10,7 +10,6 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.common.image.ReferenceGrammar;
 import io.skep.common.image.UpdatedImages;
 import io.skep.compose.deploy.DockerLogins;
-import io.skep.http.ManagerFeatures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -137,10 +136,6 @@ final class StackFollowCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         FollowRequest settings = settings();
         FollowedStackClient stack = new FollowedStackClient(daemon.api(), name);
-        // An older manager would ignore the field, and deploy the default files.
-        if (!composeFiles.isEmpty()) {
-            ManagerFeatures.require(stack.api(), FollowRequest.COMPOSE_FILES_LEVEL, "--compose-file");
-        }
         long known = stack.lastFinished();
         if (stack.api().call(FollowRoutes.FOLLOW.at(name).withBody(settings)).change() == PutResult.Change.UNCHANGED) {
             stack.sync(false);

@@ -154,10 +154,6 @@ final class StackRemoveCommand implements Callable<Integer>, MayLoseData {
             }
         }
         String deletion = "skep stack rm " + names.getFirst() + " --volumes";
-        if (keepsData && !volumes.deleted().isEmpty() && !api.features().setsVolumesAside()) {
-            throw new IOException("no stack is named, and only Skep 0.6.0 on all managers can keep its volumes as old"
-                    + " data; nothing was changed. To delete them for good, run: " + deletion);
-        }
         list(volumes, keepsData);
         if (dryRun) {
             for (String name : deployed) {

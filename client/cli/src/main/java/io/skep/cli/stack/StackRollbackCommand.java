@@ -10,7 +10,6 @@ import io.skep.compose.deploy.RegistryLogins;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackRollback;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.dashboard.report.CommandPlan;
 import io.skep.dashboard.report.DataLoss;
 import io.skep.dashboard.report.MayLoseData;
@@ -106,21 +105,20 @@ final class StackRollbackCommand implements Callable<Integer>, MayLoseData {
                     terminal.clock(),
                     wait.progress(output),
                     StackOutput.observer(terminal));
-            StackRollback rollback =
-                    new StackRollback(api, new ClientSideEngine(api, output::print), stack, waiting, output::print);
+            StackRollback rollback = new StackRollback(api, stack, waiting, output::print);
             String done = "Stack " + stack + (detach ? " is being rolled back" : " is rolled back");
             String unchanged = "Stack " + stack + " is already as it was before its last deploy.";
             Optional<StackDeployment> active = data || number != null ? Optional.empty() : rollback.active();
             if (dryRun) {
                 CommandPlan.Rollback plan =
-                        new RollbackPreview(api, stack).plan(rollback, active.orElse(null), number, data, abandon);
+                        new RollbackPreview(api, stack).plan(active.orElse(null), number, data, abandon);
                 terminal.report(plan);
                 RollbackPreview.lines(plan).forEach(output::print);
             } else if (abandon || active.isPresent()) {
                 String status = rollback.cancel(abandon);
                 output.print(
                         !abandon && active.orElseThrow().plain() ? done + "." : "Stack " + stack + ": " + status + ".");
-            } else if (number != null || rollback.followsHistory(data)) {
+            } else {
                 StackDeployment update = rollback.submit(number, data, logins);
                 if (update != null) {
                     StackHistoryText text = new StackHistoryText(
@@ -134,11 +132,6 @@ final class StackRollbackCommand implements Callable<Integer>, MayLoseData {
                                     ? unchanged
                                     : "Stack " + stack + " already has the specs of deployment " + number + ".");
                 }
-            } else if (data) {
-                rollback.restoreData();
-                output.print(done + ", with its data.");
-            } else {
-                output.print(rollback.undoLast(logins) ? done + "." : unchanged);
             }
             return 0;
         } catch (DeployFailedException e) {

@@ -22,7 +22,6 @@ import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.deploy.StackPlanner;
 import io.skep.compose.deploy.StartWatch;
 import io.skep.compose.file.Diagnostics;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiClient;
 import java.io.IOException;
@@ -150,8 +149,7 @@ public final class StackAdoption {
     }
 
     private void submit(StackPlan plan) throws IOException, InterruptedException {
-        new ComposeDeployer(api, new ClientSideEngine(api, progress), plan, site.timeout(), site.clock(), progress)
-                .submit(List.of());
+        new ComposeDeployer(api, plan, site.timeout(), site.clock(), progress).submit(List.of());
     }
 
     /** Removes a stack of an adoption that is undone. It forgets only the data of nodes that have left the cluster. */

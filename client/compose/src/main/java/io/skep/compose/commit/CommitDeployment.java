@@ -12,7 +12,6 @@ import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.deploy.StackPlanner;
 import io.skep.compose.file.Diagnostics;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.sops.SopsDecryptor;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
@@ -57,7 +56,7 @@ final class CommitDeployment {
     }
 
     Result run() throws IOException, InterruptedException {
-        StackDeployer deployer = new StackDeployer(api, new ClientSideEngine(api, log), log);
+        StackDeployer deployer = new StackDeployer(api, log);
         Diagnostics diagnostics = new Diagnostics();
         StoredLogins logins = new StoredLogins(request.logins(), redactor);
         MissingImages missingImages = new MissingImages(api, logins, redactor);

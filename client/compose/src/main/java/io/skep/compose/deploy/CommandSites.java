@@ -3,7 +3,6 @@ package io.skep.compose.deploy;
 import io.skep.apitypes.volume.ProjectNode;
 import io.skep.apitypes.volume.StackDataRoutes;
 import io.skep.common.HostIdentity;
-import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostics;
@@ -44,9 +43,7 @@ public final class CommandSites {
         api.list("/nodes").forEach(node -> names.put(node.text("ID"), node.text("Description", "Hostname")));
         ProjectNode found;
         try {
-            found = api.features().level() >= SkepLabel.PROJECT_DIRECTORY.level()
-                    ? api.call(StackDataRoutes.PROJECT_NODE.at().withQuery(query))
-                    : new ProjectNode("", "", List.of(), names.containsValue(query.hostname()));
+            found = api.call(StackDataRoutes.PROJECT_NODE.at().withQuery(query));
         } catch (ApiStatusException e) {
             // Only a new stack has to wait for a node that does not respond.
             if (e.status() != 503 || (home == null && deployed.specs().isEmpty())) {
@@ -61,7 +58,7 @@ public final class CommandSites {
                     .ifPresent(
                             mount -> diagnostics.warning(
                                     mount.get("source"),
-                                    "the project's paths are shipped into volumes; to use them in place, a new stack needs Skep 0.5.0 on this node and on all managers"));
+                                    "the project's paths are shipped into volumes; to use them in place, a new stack needs Skep instead of Docker Engine on this node"));
         }
         if (!found.nodeId().isEmpty()) {
             names.put(found.nodeId(), found.node());

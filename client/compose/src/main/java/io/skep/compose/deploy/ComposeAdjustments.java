@@ -96,7 +96,7 @@ public final class ComposeAdjustments {
         String[] path = {"Mode", "Replicated", "Replicas"};
         long replicas = new JsonView(service.spec()).at(path).value() instanceof Number number ? number.longValue() : 1;
         boolean scaled = current.spec().has(path) && current.spec().number(path) != replicas;
-        Map<String, Object> spec = SpecEdits.withReplacedIds(current.spec(), Map.of());
+        Map<String, Object> spec = current.spec().fields();
         return new ServiceStep(
                 current.service().text("ID"),
                 scaled ? SpecEdits.with(spec, replicas, path) : spec,

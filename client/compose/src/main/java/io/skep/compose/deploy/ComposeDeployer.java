@@ -1,6 +1,5 @@
 package io.skep.compose.deploy;
 
-import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.service.RunState;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.apitypes.service.ServiceRoutes.StateQuery;
@@ -32,38 +31,32 @@ public final class ComposeDeployer {
     private final @Nullable Duration timeout;
     private final Consumer<String> progress;
     private final StackDeployer.Waiting waiting;
-    private final ClusterFeatures features;
     private final Set<String> notes = new HashSet<>();
-
-    /** Null if the managers cannot tell when a container has started, so that the verdict is awaited instead. */
-    private final @Nullable StartWatch start;
+    private final StartWatch start;
 
     private boolean submitting;
     private boolean hidesDownloads;
 
     /** @param timeout see {@link StartWatch} */
     public ComposeDeployer(
-            StackApi api,
-            LegacyEngine legacy,
-            StackPlan plan,
-            @Nullable Duration timeout,
-            InstantSource clock,
-            Consumer<String> progress)
+            StackApi api, StackPlan plan, @Nullable Duration timeout, InstantSource clock, Consumer<String> progress)
             throws IOException {
         this.api = api;
-        this.deployer = new StackDeployer(api, legacy, this::report);
+        this.deployer = new StackDeployer(api, this::report);
         this.plan = plan;
         this.timeout = timeout;
         this.progress = progress;
-        this.features = api.features();
-        this.start = features.allDeployments() ? new StartWatch(api, plan.name(), timeout, clock, progress) : null;
+        this.start = new StartWatch(api, plan.name(), timeout, clock, progress);
         // After its timeout, the leader would no longer deploy the services that wait for a migration.
         Duration verdict = dependencies(plan).anyMatch(DependencyEntry::requiresCompletion)
                 ? StackDeployer.TIMEOUT_MAX
                 : StackDeployer.TIMEOUT_DEFAULT;
-        boolean given = timeout != null && (start == null || timeout.compareTo(verdict) > 0);
         this.waiting = new StackDeployer.Waiting(
-                start != null, false, given ? Objects.requireNonNull(timeout) : verdict, clock, this::status);
+                true,
+                false,
+                timeout != null && timeout.compareTo(verdict) > 0 ? timeout : verdict,
+                clock,
+                this::status);
     }
 
     /** Returns the line of progress for something that Docker Compose does otherwise. */
@@ -92,7 +85,7 @@ public final class ComposeDeployer {
 
     /** Returns a time before the first change, if called before {@link #submit}. */
     public Instant since() {
-        return start == null ? waiting.clock().instant() : start.since();
+        return start.since();
     }
 
     /** Sets the time that the containers which the plan replaces get to stop. */
@@ -100,10 +93,6 @@ public final class ComposeDeployer {
         for (ServiceStep step : plan.services()) {
             if (step.currentState() == RunState.RUNNING
                     && !step.change().restartedTasks().isEmpty()) {
-                if (start == null) {
-                    throw new IOException(
-                            "--timeout needs feature level 7 on all managers; upgrade Skep on them, or omit it");
-                }
                 api.call(ServiceRoutes.START.at(step.id()).withQuery(new StateQuery(String.valueOf(seconds))));
             }
         }
@@ -115,7 +104,6 @@ public final class ComposeDeployer {
      * @param rerun the services to run again, if the plan changes no spec and therefore needs no deployment
      */
     public void submit(Collection<String> rerun) throws IOException, InterruptedException {
-        PlannedStates.requireSupported(plan, features);
         plan.changedServices().stream()
                 .map(ServiceStep::change)
                 .filter(ComposeDeployer::restartsForFiles)
@@ -131,22 +119,9 @@ public final class ComposeDeployer {
                 }
             }
             left = plan.keepingStates();
-        } else if (start == null) {
-            progress.accept("WARNING: until all managers support feature level 7, no data is copied before an update,"
-                    + " and the command waits until the services are healthy");
         }
         submitting = plan.changesServices();
-        StartWatch limits = start;
-        if (limits == null) {
-            deployer.deploy(left, new StackDeployer.Submission(StackDeployer.Kind.PLAIN), waiting);
-        } else {
-            deployer.deploy(
-                    left,
-                    new StackDeployer.Submission(StackDeployer.Kind.COMPOSE),
-                    waiting,
-                    features,
-                    watch -> awaitApplied(watch, limits));
-        }
+        deployer.deploy(left, new StackDeployer.Submission(StackDeployer.Kind.COMPOSE), waiting, this::awaitApplied);
         submitting = false;
     }
 
@@ -165,8 +140,8 @@ public final class ComposeDeployer {
                 new StackDeployer.Waiting(false, true, limit, waiting.clock(), this::status));
     }
 
-    private void awaitApplied(DeploymentWatch watch, StartWatch limits) throws IOException, InterruptedException {
-        PollLoop.OutageLimit outage = limits.outageLimit();
+    private void awaitApplied(DeploymentWatch watch) throws IOException, InterruptedException {
+        PollLoop.OutageLimit outage = start.outageLimit();
         StackDeployment last = StartWatch.POLL.until(_ -> {
             StackDeployment update = outage.attempt(watch::poll).orElse(null);
             if (update == null) {
@@ -177,7 +152,7 @@ public final class ComposeDeployer {
                 return Optional.of(update);
             }
             if (update.isIn(Phase.STARTING)) {
-                limits.checkLimits(
+                start.checkLimits(
                         running().stream()
                                 .filter(name -> !update.pending().contains(name))
                                 .toList(),
@@ -199,9 +174,7 @@ public final class ComposeDeployer {
 
     /** Waits until the containers have started and their dependencies are met, or until all are healthy. */
     public void await(boolean untilHealthy) throws IOException, InterruptedException {
-        if (start != null) {
-            start.await(running(), untilHealthy ? Set.copyOf(running()) : required());
-        }
+        start.await(running(), untilHealthy ? Set.copyOf(running()) : required());
     }
 
     /** Waits until the containers have started, and meet the conditions of a service that is not in the plan. */
@@ -210,9 +183,7 @@ public final class ComposeDeployer {
         DependencyEntry.of(spec).stream()
                 .filter(DependencyEntry::requiresReadiness)
                 .forEach(entry -> ready.add(entry.service()));
-        if (start != null) {
-            start.await(running(), ready);
-        }
+        start.await(running(), ready);
     }
 
     /** Ends the deployment of an interrupted {@link #submit}, so that it starts nothing later. */

@@ -11,7 +11,6 @@ import java.util.function.Consumer;
 
 /** Has the leader copy a stack's data if that is cheap, before a one-off task runs a new image that may migrate it. */
 public final class DataCopy {
-    private static final int LEVEL = 7;
 
     private final StackApi api;
     private final Consumer<String> progress;
@@ -24,10 +23,6 @@ public final class DataCopy {
     /** Says what is copied and what is not. A deployment of that image soon afterwards relies on this copy. */
     public void before(String stack, String image, StackDeployer.Waiting waiting)
             throws IOException, InterruptedException {
-        if (api.features().level() < LEVEL) {
-            progress.accept("WARNING: the data is not copied: a manager runs an older Skep; upgrade it");
-            return;
-        }
         DeploymentRequest request = new DeploymentRequest(
                 List.of(),
                 List.of(),

@@ -60,7 +60,7 @@ public final class DataPlanner {
                 dryRun);
     }
 
-    public static RotateRequest toVersion(String id, boolean updateServices) {
+    static RotateRequest toVersion(String id, boolean updateServices) {
         return new RotateRequest(ByteString.EMPTY, id, false, null, updateServices, null, false);
     }
 
@@ -74,17 +74,12 @@ public final class DataPlanner {
         try {
             send(api, kind, name, toVersion(id, false));
         } catch (ApiStatusException e) {
-            // An older manager ignores RestoreID, and rejects the request for its missing data.
-            boolean old = String.valueOf(e.getMessage()).contains("data must be larger than 0");
-            throw new IOException(
-                    "failed to restore " + kind.word() + " " + name + ": "
-                            + (old ? "a manager is too old for that; upgrade Skep on all managers" : e.getMessage()),
-                    e);
+            throw new IOException("failed to restore " + kind.word() + " " + name + ": " + e.getMessage(), e);
         }
     }
 
     /** Repeats the rotation request, this time updating the services that still use another version. */
-    public static void updateOtherServices(
+    static void updateOtherServices(
             StackApi api, DataKind kind, String name, RotateRequest version, Consumer<String> progress)
             throws IOException {
         for (VersionUser service : send(api, kind, name, version).services()) {

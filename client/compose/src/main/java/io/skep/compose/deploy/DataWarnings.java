@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Reports what a manager's dry run has found about the data of a stack. Managers of 0.3.0 find nothing. */
+/** Reports what a manager's dry run has found about the data of a stack. */
 final class DataWarnings {
     private DataWarnings() {}
 

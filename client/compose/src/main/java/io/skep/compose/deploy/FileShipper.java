@@ -3,7 +3,6 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
-import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.ShippedFiles;
 import io.skep.common.json.JsonView;
@@ -71,8 +70,6 @@ final class FileShipper {
         List<Shipment> unread = stack.shipments().stream()
                 .filter(shipment -> !packed.containsKey(shipment.key()))
                 .toList();
-        boolean upgraded = unread.stream().anyMatch(shipment -> shipment.kind() == Shipment.Kind.WRITABLE)
-                && api.call(ClusterRoutes.FEATURES.at()).level() >= SkepLabel.FILES_REVISION.level();
         for (Shipment shipment : unread) {
             ShipmentReader reader = ShipmentReader.open(shipment, options);
             try {
@@ -83,7 +80,7 @@ final class FileShipper {
                                         reader,
                                         new DeployedFiles(api, stack.name(), shipment.volume(), deployed),
                                         diagnostics)
-                                .plan(upgraded)
+                                .plan()
                         : whole(reader);
                 reader.cache().save();
                 packed.put(shipment.key(), new Packed(shipment, version));

@@ -1,6 +1,5 @@
 package io.skep.compose.deploy;
 
-import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.stack.ImagePullQuery;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.image.DownloadProgress;
@@ -47,11 +46,7 @@ public final class ImagePuller {
         try {
             download(image, platform, auth);
         } catch (ApiStatusException e) {
-            if (e.code() == ErrorCode.UNKNOWN_ROUTE) {
-                throw new IOException(
-                        "this manager cannot keep a pulled image for later; upgrade Skep, or run: skep compose up --pull always",
-                        e);
-            } else if (e.status() != 404 || !platform.isEmpty() || platforms.isEmpty()) {
+            if (e.status() != 404 || !platform.isEmpty() || platforms.isEmpty()) {
                 throw e;
             }
             download(

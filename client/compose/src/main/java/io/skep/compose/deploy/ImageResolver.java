@@ -99,8 +99,7 @@ final class ImageResolver {
         if (failure == null || (status != 404 && !denied)) {
             return false;
         }
-        // An older manager cannot tell which images it has.
-        if (!kept(service).reference().isEmpty() || !kept.containsKey(service.name())) {
+        if (!kept(service).reference().isEmpty()) {
             return false;
         }
         diagnostics.error(
@@ -123,21 +122,16 @@ final class ImageResolver {
             boolean refresh = image.doubtful() || PullPolicy.isDue(policy, Duration.ofSeconds(image.ageSeconds()));
             return refresh && !policy.equals("never") ? fromRegistry(service, present, false) : present;
         }
-        // An older manager cannot tell which images it has.
-        boolean missing = kept.containsKey(service.name());
         if (!policy.equals("never")) {
             // A name without a registry may be that of an image on a worker, which the deployment's pull finds.
             return fromRegistry(
-                    service,
-                    present,
-                    missing && !UpdatedImages.registry(service.image()).matches("docker\\.io|localhost"));
-        } else if (missing) {
-            diagnostics.error(
-                    service.origin().get("image"),
-                    "no manager has the image " + present.reference()
-                            + ", and the pull policy is never; build or load it on one, or run: skep image pull "
-                            + present.reference());
+                    service, present, !UpdatedImages.registry(service.image()).matches("docker\\.io|localhost"));
         }
+        diagnostics.error(
+                service.origin().get("image"),
+                "no manager has the image " + present.reference()
+                        + ", and the pull policy is never; build or load it on one, or run: skep image pull "
+                        + present.reference());
         return present;
     }
 

@@ -193,7 +193,7 @@ final class ImageVolumes {
                 .toList();
     }
 
-    /** Returns nothing if the manager cannot get the image, or is of a release that cannot tell. */
+    /** Returns nothing if the manager cannot get the image. */
     private Optional<List<String>> declaredBy(String image, ComposeNode origin) throws IOException {
         Optional<List<String>> paths = declared.get(image);
         if (paths == null) {

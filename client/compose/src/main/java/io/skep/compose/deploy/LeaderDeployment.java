@@ -16,10 +16,9 @@ import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** The service changes of a plan whose objects are stored, as one deployment on the leader. */
-public final class LeaderDeployment {
+final class LeaderDeployment {
     /** Follows a deployment that has just been submitted. */
     @FunctionalInterface
     interface Follower {
@@ -33,8 +32,7 @@ public final class LeaderDeployment {
     private final Consumer<String> progress;
     private final ServiceWaiter waiter;
 
-    public LeaderDeployment(
-            StackApi api, StackPlan plan, PlannedObjects objects, Waiting waiting, Consumer<String> progress) {
+    LeaderDeployment(StackApi api, StackPlan plan, PlannedObjects objects, Waiting waiting, Consumer<String> progress) {
         this.api = api;
         this.plan = plan;
         this.objects = objects;
@@ -43,18 +41,28 @@ public final class LeaderDeployment {
         this.waiter = new ServiceWaiter(api, plan.name(), waiting);
     }
 
-    /** Submits and follows it on a leader that leaves the removal of new objects to the client. */
-    public void runWithoutObjects(Submission submission) throws IOException, InterruptedException {
+    void run(Submission submission, Follower follower) throws IOException, InterruptedException {
         StackDeployment update;
         try {
-            update = submit(submission, null);
+            update = submit(submission);
         } catch (ApiStatusException e) {
-            throw cleanUpAfter(e);
+            // After any other error than a rejection, the deployment may be running.
+            if (e.status() < 500) {
+                objects.undo(true);
+            }
+            throw e;
         }
-        follow(update, true, DeploymentWatch::awaitSubmission);
+        DeploymentWatch watch = new DeploymentWatch(api, update, waiting, progress, plan, waiter);
+        try {
+            follower.follow(watch);
+        } finally {
+            if (watch.isUndone()) {
+                objects.undo(false);
+            }
+        }
     }
 
-    StackDeployment submit(Submission submission, @Nullable ObjectIds objectIds) throws IOException {
+    private StackDeployment submit(Submission submission) throws IOException {
         boolean plain = !submission.safe();
         DeploymentRequest request = new DeploymentRequest(
                 plan.submittedServices().stream()
@@ -67,7 +75,7 @@ public final class LeaderDeployment {
                 waiting.timeoutSeconds(),
                 submission.origin(),
                 submission.key(),
-                objectIds,
+                new ObjectIds(objects.createdIds()),
                 plain,
                 plain && waiting.detach(),
                 plain && !waiting.rollback(),
@@ -80,26 +88,6 @@ public final class LeaderDeployment {
                 plan.source() == null ? null : plan.source().update(),
                 submission.kind() == StackDeployer.Kind.BY_POLICY);
         return api.call(DeploymentRoutes.START.at(plan.name()).withBody(request));
-    }
-
-    /** Undoes the objects after a rejection. After any other error, the deployment may be running. */
-    ApiStatusException cleanUpAfter(ApiStatusException error) {
-        if (error.status() < 500) {
-            objects.undo(true);
-        }
-        return error;
-    }
-
-    void follow(StackDeployment update, boolean removesObjects, Follower follower)
-            throws IOException, InterruptedException {
-        DeploymentWatch watch = new DeploymentWatch(api, update, waiting, progress, plan, waiter);
-        try {
-            follower.follow(watch);
-        } finally {
-            if (watch.isUndone()) {
-                objects.undo(removesObjects);
-            }
-        }
     }
 
     /** The same files resume following a deployment. Other files end it, if it has yet to change their services. */

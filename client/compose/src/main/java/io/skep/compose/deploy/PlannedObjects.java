@@ -43,10 +43,6 @@ public final class PlannedObjects {
         }
     }
 
-    public List<PreviousVersion> previous() {
-        return previous;
-    }
-
     List<String> createdIds() {
         return List.copyOf(created.keySet());
     }
@@ -116,7 +112,7 @@ public final class PlannedObjects {
     }
 
     /** Gives other stacks the new versions of shared secrets and configs, where the leader does not. */
-    public void updateOtherStacks() throws IOException {
+    void updateOtherStacks() throws IOException {
         for (DataStep step : plan.data()) {
             StackModel.Data data = step.data();
             if (step.rotate()) {

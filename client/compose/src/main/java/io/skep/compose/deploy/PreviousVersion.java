@@ -12,9 +12,9 @@ import java.util.function.Consumer;
  *
  * @param id of the version that was current
  */
-public record PreviousVersion(DataKind kind, String name, String id, Map<String, String> labels) {
-    /** Returns whether the version or the labels had to change. Updates no service. */
-    public boolean restore(StackApi api, String stack, Consumer<String> progress) throws IOException {
+record PreviousVersion(DataKind kind, String name, String id, Map<String, String> labels) {
+    /** Updates no service. */
+    void restore(StackApi api, String stack, Consumer<String> progress) throws IOException {
         JsonView current = api.get(DataPlanner.path(kind, name));
         boolean otherVersion = !current.text("ID").equals(id);
         boolean otherLabels =
@@ -30,6 +30,5 @@ public record PreviousVersion(DataKind kind, String name, String id, Map<String,
             Map<String, Object> spec = SpecEdits.with(api.get(path).fields("Spec"), labels, "Labels");
             api.update(path, SpecEdits.with(spec, "", "Data"), "");
         }
-        return otherVersion || otherLabels;
     }
 }

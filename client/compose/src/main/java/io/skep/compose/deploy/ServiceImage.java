@@ -7,7 +7,6 @@ import io.skep.common.json.JsonView;
 import io.skep.compose.spec.ImagePlatforms;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
-import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -45,18 +44,10 @@ public record ServiceImage(String reference, List<Map<String, String>> platforms
                 .findFirst();
     }
 
-    /** Returns nothing if the manager is too old to tell. */
     static List<KeptImages.Image> lookUp(StackApi api, String stack, List<KeptImages.Wanted> services)
             throws IOException {
-        try {
-            return api.call(StackRoutes.KEPT_IMAGES.at(stack).withBody(new KeptImages.Request(services)))
-                    .images();
-        } catch (ApiStatusException e) {
-            if (StackApi.isUnsupported(e)) {
-                return List.of();
-            }
-            throw e;
-        }
+        return api.call(StackRoutes.KEPT_IMAGES.at(stack).withBody(new KeptImages.Request(services)))
+                .images();
     }
 
     static ServiceImage of(KeptImages.Image kept) {

@@ -18,40 +18,25 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Prints the status of a stack's services as a manager reports it, and collects the evidence of their failures. */
-public final class ServiceWaiter {
+final class ServiceWaiter {
     static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration UNREACHABLE_MAX = Duration.ofSeconds(60);
 
     private static final int EXPLAINED_MAX = 10;
 
-    /** Describes services as {@code GET /skep/stacks/{name}/progress} does. */
-    @FunctionalInterface
-    public interface Source {
-        DeploymentProgress report(List<String> names, String since) throws IOException;
-    }
-
     private final StackApi api;
     private final StackDeployer.Waiting waiting;
-    private final Source source;
+    private final String stack;
     private final Instant deadline;
     private final AwaitedLogs logs;
     private final Map<String, String> statuses = new HashMap<>();
     private String since = "";
 
-    ServiceWaiter(StackApi api, String stack, StackDeployer.Waiting waiting) {
-        this(
-                api,
-                waiting,
-                (names, since) -> api.call(DeploymentRoutes.PROGRESS
-                        .at(stack)
-                        .withQuery(new DeploymentProgress.Query(since, String.join(",", names)))));
-    }
-
     /** The timeout applies to all waits together. */
-    public ServiceWaiter(StackApi api, StackDeployer.Waiting waiting, Source source) {
+    ServiceWaiter(StackApi api, String stack, StackDeployer.Waiting waiting) {
         this.api = api;
         this.waiting = waiting;
-        this.source = source;
+        this.stack = stack;
         this.logs = new AwaitedLogs(api, waiting);
         this.deadline = waiting.clock().instant().plus(waiting.timeout());
     }
@@ -71,7 +56,9 @@ public final class ServiceWaiter {
     }
 
     DeploymentProgress report(List<String> names) throws IOException {
-        DeploymentProgress report = source.report(names, since);
+        DeploymentProgress report = api.call(DeploymentRoutes.PROGRESS
+                .at(stack)
+                .withQuery(new DeploymentProgress.Query(since, String.join(",", names))));
         since = report.since();
         return report;
     }
@@ -103,7 +90,7 @@ public final class ServiceWaiter {
     }
 
     /** Waits until the named services are healthy, and returns an empty list, or else those that did not come up. */
-    public List<Failure> await(List<String> names) throws IOException, InterruptedException {
+    List<Failure> await(List<String> names) throws IOException, InterruptedException {
         PollLoop.OutageLimit outage = outageLimit();
         return names.isEmpty()
                 ? List.of()

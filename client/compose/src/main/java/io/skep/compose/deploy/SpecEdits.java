@@ -43,26 +43,6 @@ public final class SpecEdits {
         return id.isEmpty() ? result : with(result, id, TASK, CONTAINER, "Privileges", "CredentialSpec", "Config");
     }
 
-    /** Returns a copy of a deployed spec with its secret and config IDs replaced. */
-    public static Map<String, Object> withReplacedIds(JsonView spec, Map<String, String> ids) {
-        Map<String, Object> result = with(spec.fields(), spec.text("Name"), "Name");
-        JsonView container = spec.at(TASK, CONTAINER);
-        for (DataKind kind : DataKind.values()) {
-            List<Object> references = new ArrayList<>();
-            for (JsonView reference : container.list(kind.field("s"))) {
-                String id = reference.text(kind.field("ID"));
-                references.add(with(reference.fields(), ids.getOrDefault(id, id), kind.field("ID")));
-            }
-            if (!references.isEmpty()) {
-                result = with(result, references, TASK, CONTAINER, kind.field("s"));
-            }
-        }
-        String credentials = ids.get(container.text("Privileges", "CredentialSpec", "Config"));
-        return credentials == null
-                ? result
-                : with(result, credentials, TASK, CONTAINER, "Privileges", "CredentialSpec", "Config");
-    }
-
     /**
      * Keeps the deployed order of the lists that Docker's versions sort differently or not at all. Otherwise the first
      * deployment after {@code docker stack deploy} could replace tasks for nothing.

@@ -46,7 +46,7 @@ public final class StackApi extends ApiClient {
         return list("/" + kind + ApiRequest.filters(Map.of("label", List.of(StackLabels.NAMESPACE + "=" + stack))));
     }
 
-    /** Returns the deployments of a stack, newest first; none on a manager that does not know them. */
+    /** Returns the deployments of a stack, newest first; none if the caller may not read them. */
     public List<StackDeployment> deployments(String stack) throws IOException {
         try {
             return call(DeploymentRoutes.LIST.at().withQuery(new StackDeployment.ListQuery(stack)));
@@ -58,11 +58,10 @@ public final class StackApi extends ApiClient {
         }
     }
 
-    /** Returns a stack's stored files, or null if a manager is too old for them or the caller may not read them. */
+    /** Returns a stack's stored files, or null if the caller may not read them. */
     public @Nullable StoredSource source(String stack) throws IOException {
         try {
-            StoredSource source = find(DeploymentRoutes.SOURCE.at(stack).withQuery(new StoredSource.Query("")));
-            return source != null && (source.project() != null || features().storesFiles()) ? source : null;
+            return find(DeploymentRoutes.SOURCE.at(stack).withQuery(new StoredSource.Query("")));
         } catch (ApiStatusException e) {
             if (isUnsupported(e)) {
                 return null;
@@ -71,7 +70,7 @@ public final class StackApi extends ApiClient {
         }
     }
 
-    /** Returns the verdicts of all stacks, by name; none on a manager that does not know them. */
+    /** Returns the verdicts of all stacks, by name; none if they are unavailable. */
     public Map<String, AppVerdict> verdicts() throws IOException {
         try {
             return call(BalanceRoutes.VERDICTS.at()).stream()
@@ -82,14 +81,6 @@ public final class StackApi extends ApiClient {
                 return Map.of();
             }
             throw e;
-        }
-    }
-
-    public void requireSafeUpdates(String stack) throws IOException {
-        try {
-            var _ = call(DeploymentRoutes.LIST.at().withQuery(new StackDeployment.ListQuery(stack)));
-        } catch (ApiStatusException e) {
-            throw isUnsupported(e) ? new IOException("this manager does not support safe updates; upgrade Skep", e) : e;
         }
     }
 
@@ -105,7 +96,7 @@ public final class StackApi extends ApiClient {
         }
     }
 
-    /** Earlier releases lack the endpoint, and deny unknown ones to operators. */
+    /** A Docker Engine lacks the endpoint, or the caller lacks the role for it. */
     static boolean isUnsupported(ApiStatusException e) {
         return e.status() == 501 || e.status() == 403;
     }
@@ -165,7 +156,10 @@ public final class StackApi extends ApiClient {
             // Not 404, which callers take for a missing object.
             return new ApiStatusException(
                     501,
-                    "the daemon does not support skep stack: it is not Skep, or an older version; upgrade it, or use docker stack deploy");
+                    "the daemon does not support skep stack: it is not Skep; connect to a Skep manager, or use docker stack deploy");
+        }
+        if (status == 413) {
+            return new ApiStatusException(status, "the stack is too large: " + message + "; split the stack");
         }
         return new ApiStatusException(
                 status, message.isEmpty() ? "the daemon responded with status " + status : message);

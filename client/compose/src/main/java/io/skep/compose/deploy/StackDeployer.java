@@ -1,11 +1,7 @@
 package io.skep.compose.deploy;
 
-import io.skep.apitypes.ErrorCode;
-import io.skep.apitypes.cluster.ClusterFeatures;
-import io.skep.apitypes.stack.DeploymentRequest.ObjectIds;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackDeployment;
-import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -19,9 +15,6 @@ import java.util.function.Consumer;
 public final class StackDeployer {
     public static final Duration TIMEOUT_DEFAULT = Duration.ofMinutes(15);
     static final Duration TIMEOUT_MAX = Duration.ofHours(24);
-
-    /** The feature level at which the leader carries out plain deployments too. */
-    public static final int LEADER_LEVEL = 6;
 
     /**
      * How to follow a deployment.
@@ -76,13 +69,11 @@ public final class StackDeployer {
     }
 
     private final StackApi api;
-    private final LegacyEngine legacy;
     private final Consumer<String> progress;
 
     /** Reports each change, and the daemon's warnings, as a line of progress. */
-    public StackDeployer(StackApi api, LegacyEngine legacy, Consumer<String> progress) {
+    public StackDeployer(StackApi api, Consumer<String> progress) {
         this.api = api;
-        this.legacy = legacy;
         this.progress = progress;
     }
 
@@ -125,22 +116,12 @@ public final class StackDeployer {
      */
     public void deploy(StackPlan plan, Submission submission, Waiting waiting)
             throws IOException, InterruptedException {
-        deploy(plan, submission, waiting, api.features(), DeploymentWatch::awaitSubmission);
+        deploy(plan, submission, waiting, DeploymentWatch::awaitSubmission);
     }
 
-    void deploy(
-            StackPlan plan,
-            Submission submission,
-            Waiting waiting,
-            ClusterFeatures features,
-            LeaderDeployment.Follower follower)
+    void deploy(StackPlan plan, Submission submission, Waiting waiting, LeaderDeployment.Follower follower)
             throws IOException, InterruptedException {
-        PlannedStates.requireSupported(plan, features);
         api.confirmWidenings(plan.widenings());
-        if (features.level() < LEADER_LEVEL) {
-            legacy.deploy(plan, submission, waiting);
-            return;
-        }
         PlannedObjects objects = PlannedObjects.prepare(api, plan, progress);
         objects.store();
         LeaderDeployment deployment = new LeaderDeployment(api, plan, objects, waiting, progress);
@@ -152,20 +133,7 @@ public final class StackDeployer {
             deployment.awaitAllServices();
             return;
         }
-        StackDeployment update;
-        try {
-            update = deployment.submit(submission, new ObjectIds(objects.createdIds(), legacy.recordIds(plan.name())));
-        } catch (ApiStatusException e) {
-            if ((!features.allDeployments() || e.code() == ErrorCode.TOO_LARGE)
-                    && e.code() != ErrorCode.WIDENS_ACCESS
-                    && !submission.safe()
-                    && legacy.deployRejected(plan, objects, waiting, e)) {
-                storeSource(plan);
-                return;
-            }
-            throw deployment.cleanUpAfter(e);
-        }
-        deployment.follow(update, false, follower);
+        deployment.run(submission, follower);
         if (!submission.safe()) {
             deployment.awaitAllServices();
         }

@@ -4,7 +4,6 @@ import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 import static java.util.Objects.requireNonNullElse;
 
-import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.service.RunState;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackCheckResult;
@@ -28,7 +27,6 @@ import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
 import io.skep.http.ApiRequest;
-import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -78,30 +76,13 @@ public final class StackPlanner {
                 .list()) {
             specs.put(service.text("Spec", "Name"), service.at("Spec"));
         }
-        try {
-            boolean upgraded = api.call(ClusterRoutes.FEATURES.at()).level() >= DeployedStack.LEVEL;
-            VolumePolicyStatus policy = api.call(VolumeRoutes.POLICY.at());
-            return new DeployedStack(specs, upgraded, pinnedByPolicy(policy), earlier(api, stack, policy));
-        } catch (ApiStatusException e) {
-
-            if (!StackApi.isUnsupported(e)) {
-                throw e;
-            }
-            return new DeployedStack(specs, false, Set.of());
-        }
+        VolumePolicyStatus policy = api.call(VolumeRoutes.POLICY.at());
+        return new DeployedStack(specs, pinnedByPolicy(policy), earlier(api, stack, policy));
     }
 
     private static DeployedStack.Earlier earlier(StackApi api, String stack, VolumePolicyStatus policy)
             throws IOException {
-        UsedData used;
-        try {
-            used = api.call(StackDataRoutes.LIST.at().withQuery(new UsedData.Query(stack)));
-        } catch (ApiStatusException e) {
-            if (!StackApi.isUnsupported(e)) {
-                throw e;
-            }
-            used = new UsedData(List.of(), List.of());
-        }
+        UsedData used = api.call(StackDataRoutes.LIST.at().withQuery(new UsedData.Query(stack)));
         return new DeployedStack.Earlier(
                 policy.volumes().stream()
                         .filter(volume -> !volume.node().isEmpty())
@@ -145,8 +126,6 @@ public final class StackPlanner {
             data.put(object.kind().word() + " " + object.name(), dataPlanner.plan(object));
         }
         Map<String, Map<String, String>> nearLabels = new SocketPlanner(api, stack, deployed, diagnostics).plan();
-        boolean addsRestartLabel =
-                options.composeStops() && api.features().level() >= SkepLabel.COMPOSE_RESTART.level();
         List<Candidate> candidates = new ArrayList<>();
         for (StackModel.Service service : stack.services()) {
             DeployedService current = deployed.get(service.name());
@@ -157,7 +136,7 @@ public final class StackPlanner {
                     now,
                     image != null ? image : image(service, now.at("Spec"), beforeBuilds),
                     nearLabels.getOrDefault(service.name(), Map.of()),
-                    addsRestartLabel,
+                    options.composeStops(),
                     ProjectLabels.areWanted(service.name(), deployed, options.composeStops())));
         }
         diagnostics.requireNoErrors();

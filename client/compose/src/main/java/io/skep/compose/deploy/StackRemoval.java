@@ -66,8 +66,13 @@ public final class StackRemoval {
             throw notFound(stack);
         }
         List<JsonView> services = api.list("services", stack);
-        if (api.features().changesServicesTogether()) {
+        try {
             submit(services, true);
+        } catch (ApiStatusException e) {
+            // A Docker Engine has no dry run.
+            if (e.status() != 501) {
+                throw e;
+            }
         }
         List<StackChange> objects = new ArrayList<>();
         for (String kind : List.of("service", "secret", "config", "network")) {
@@ -81,16 +86,12 @@ public final class StackRemoval {
     }
 
     private void removeServices(List<JsonView> services, List<String> errors) throws IOException {
-        if (!api.features().changesServicesTogether()) {
-            remove("service", services, errors);
-            return;
-        }
         services.forEach(service -> progress.accept("Removing service " + name(service)));
         try {
             submit(services, false);
         } catch (ApiStatusException e) {
-            if (e.status() == 404) {
-                // Another client has just removed one of them.
+            if (e.status() == 404 || e.status() == 501) {
+                // Another client has just removed one of them, or the manager is a Docker Engine.
                 remove("service", services, errors);
             } else {
                 errors.add(String.valueOf(e.getMessage()));

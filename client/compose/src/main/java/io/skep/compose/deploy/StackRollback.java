@@ -1,6 +1,5 @@
 package io.skep.compose.deploy;
 
-import io.skep.apitypes.stack.DataRollbackRequest;
 import io.skep.apitypes.stack.DeploymentHistory;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackDeployment;
@@ -9,9 +8,7 @@ import io.skep.apitypes.stack.StackRollbackRequest;
 import io.skep.common.image.UpdatedImages;
 import io.skep.common.json.JsonView;
 import io.skep.common.volume.OldDataAdvice;
-import io.skep.http.ApiStatusException;
 import java.io.IOException;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,15 +19,12 @@ import org.jspecify.annotations.Nullable;
 /** Asks the leader to undo a deployment of a stack, and follows that. */
 public final class StackRollback {
     private final StackApi api;
-    private final LegacyEngine legacy;
     private final String stack;
     private final StackDeployer.Waiting waiting;
     private final Consumer<String> progress;
 
-    public StackRollback(
-            StackApi api, LegacyEngine legacy, String stack, StackDeployer.Waiting waiting, Consumer<String> progress) {
+    public StackRollback(StackApi api, String stack, StackDeployer.Waiting waiting, Consumer<String> progress) {
         this.api = api;
-        this.legacy = legacy;
         this.stack = stack;
         this.waiting = waiting;
         this.progress = progress;
@@ -61,16 +55,7 @@ public final class StackRollback {
      * @param quick whether to omit the volumes that restores have set aside, for which the nodes are asked
      */
     public static JsonView history(StackApi api, String stack, boolean quick) throws IOException {
-        try {
-            return api.json(DeploymentRoutes.HISTORY.at(stack).withQuery(new DeploymentHistory.Query(quick)));
-        } catch (ApiStatusException e) {
-            throw explained(api, e);
-        }
-    }
-
-    /** Returns whether the history decides what the last deployment was, and not the record of an earlier release. */
-    public boolean followsHistory(boolean data) throws IOException {
-        return api.features().level() >= StackDeployer.LEADER_LEVEL && (data || !legacy.hasRecord(stack));
+        return api.json(DeploymentRoutes.HISTORY.at(stack).withQuery(new DeploymentHistory.Query(quick)));
     }
 
     /**
@@ -88,18 +73,8 @@ public final class StackRollback {
         }
         auths.values().removeIf(String::isEmpty);
         StackRollbackRequest request = new StackRollbackRequest(number, data, auths, waiting.timeoutSeconds());
-        StackDeployment update;
-        try {
-            update = api.call(DeploymentRoutes.ROLL_BACK.at(stack).withBody(request));
-        } catch (ApiStatusException e) {
-            throw explained(api, e);
-        }
-        if (update.id().isEmpty()) {
-            return null;
-        }
-        // That record describes a deployment that is no longer the last.
-        legacy.deleteRecord(stack);
-        return update;
+        StackDeployment update = api.call(DeploymentRoutes.ROLL_BACK.at(stack).withBody(request));
+        return update.id().isEmpty() ? null : update;
     }
 
     /** Follows a rollback unless it is detached, and returns its last state. */
@@ -110,31 +85,6 @@ public final class StackRollback {
         StackDeployment ended = watch(update).awaitSuccess();
         ended.keptVolumes().forEach(name -> progress.accept(OldDataAdvice.keptIn(name)));
         return ended;
-    }
-
-    private static IOException explained(StackApi api, ApiStatusException e) throws IOException {
-        return StackApi.isUnsupported(e) && api.features().level() < StackDeployer.LEADER_LEVEL
-                ? new IOException("this manager keeps no history of deployments; upgrade Skep on all managers", e)
-                : e;
-    }
-
-    /** Undoes the last deployment by its record, and returns false if the stack is already as it was before that. */
-    public boolean undoLast(RegistryLogins logins) throws IOException, InterruptedException {
-        return legacy.rollBack(stack, logins, waiting);
-    }
-
-    /** Restores the specs and data from before the last safe update, as managers without a history do. */
-    public void restoreData() throws IOException, InterruptedException {
-        api.requireSafeUpdates(stack);
-        StackDeployment update = api.call(
-                DeploymentRoutes.ROLL_BACK_DATA.at(stack).withBody(new DataRollbackRequest(waiting.timeoutSeconds())));
-        progress.accept("Returning to the state before the update of "
-                + api.call(DeploymentRoutes.INSPECT.at(update.undoes()))
-                        .startedAt()
-                        .truncatedTo(ChronoUnit.SECONDS));
-        // That record may describe a later version, which must not meet the restored data.
-        legacy.deleteRecord(stack);
-        var _ = await(update);
     }
 
     private DeploymentWatch watch(StackDeployment update) {

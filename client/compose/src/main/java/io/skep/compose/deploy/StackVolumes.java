@@ -152,7 +152,6 @@ public final class StackVolumes {
     }
 
     private void readMemory() throws IOException {
-        // An earlier release remembers no data.
         UsedData used = api.findOrEmpty(StackDataRoutes.LIST.at());
         used.converted()
                 .forEach(path -> otherUsers.put(path.volume(), "it has the data of the host path " + path.hostPath()));

@@ -109,8 +109,7 @@ final class WritableVersion {
         this.changes = new TreeChanges(reader.names());
     }
 
-    /** @param upgraded whether all managers know the labels beyond the tree and the seed */
-    Planned plan(boolean upgraded) throws IOException {
+    Planned plan() throws IOException {
         tracked = reader.tracked();
         LocalTree tree = reader.read(path -> path.isEmpty() ? !tracked.isEmpty() : tracked.contains(path));
         labels.putAll(deployed.labels());
@@ -135,16 +134,12 @@ final class WritableVersion {
             }
         }
         if (!seeded) {
-            update(
-                    tree,
-                    volume != null && volume.exists(),
-                    upgraded,
-                    empty || (volume != null && volume.updatesUntracked()));
+            update(tree, volume != null && volume.exists(), volume != null);
         }
         if (!empty && !removed.isEmpty()) {
-            warnAboutRemoved(volume != null && volume.keepsRemoved());
+            warnAboutRemoved();
         }
-        if (upgraded && isNew()) {
+        if (isNew()) {
             long first = empty ? 1 : now();
             labels.put(FILES_REVISION.key(), String.valueOf(deployed.has(FILES) ? deployed.revision() + 1 : first));
         }
@@ -196,7 +191,7 @@ final class WritableVersion {
         diagnostics.note(shipment.origin(), message);
     }
 
-    private void update(LocalTree tree, boolean exists, boolean upgraded, boolean nodeUpgraded) throws IOException {
+    private void update(LocalTree tree, boolean exists, boolean compared) throws IOException {
         LocalTree project = readProject(tree);
         deployed.offer(tree);
         deployed.offer(project);
@@ -214,15 +209,13 @@ final class WritableVersion {
                 || untracked()
                         .anyMatch(file ->
                                 differences.containsKey(file.path()) && !isUpdatable(file) && local.isBinary(file));
-        List<Entry> arriving = upgraded && nodeUpgraded ? arriving(shipped) : List.of();
-        if (upgraded) {
-            remove(shipped, arriving);
-        }
-        if (upgraded && (nodeUpgraded || deployed.has(FILES_UNTRACKED)) && needsUntrackedTree(arriving)) {
+        List<Entry> arriving = compared ? arriving(shipped) : List.of();
+        remove(shipped, arriving);
+        if ((compared || deployed.has(FILES_UNTRACKED)) && needsUntrackedTree(arriving)) {
             shipUntracked(shipped, arriving);
         }
         if (exists) {
-            noteLeft(shipped, Set.copyOf(arriving), unlisted, upgraded && nodeUpgraded);
+            noteLeft(shipped, Set.copyOf(arriving), unlisted);
         }
     }
 
@@ -318,7 +311,7 @@ final class WritableVersion {
     }
 
     /** Names the files that this version removes, beyond those of earlier versions. */
-    private void warnAboutRemoved(boolean nodeKeepsThem) throws IOException {
+    private void warnAboutRemoved() throws IOException {
         Set<String> earlier = deployed.files(FILES_REMOVED).keySet();
         List<String> paths = removed.stream()
                 .filter(path -> !earlier.contains(path))
@@ -330,11 +323,7 @@ final class WritableVersion {
                     "the project no longer has " + reader.listNames(paths)
                             + "; unless the application has changed them, these files move from volume "
                             + shipment.volume()
-                            + " to the volume " + shipment.volume() + ".replaced-TIME"
-                            + (nodeKeepsThem
-                                    ? ""
-                                    : ". A node with Skep 0.4 deletes them instead; to get them back, run: skep stack rollback "
-                                            + stack));
+                            + " to the volume " + shipment.volume() + ".replaced-TIME");
         }
     }
 
@@ -378,7 +367,7 @@ final class WritableVersion {
     }
 
     /** Names the changes of the project that do not reach the volume. Those of the application alone are no news. */
-    private void noteLeft(Map<String, Entry> shipped, Set<Entry> arriving, boolean unlisted, boolean upgraded) {
+    private void noteLeft(Map<String, Entry> shipped, Set<Entry> arriving, boolean unlisted) {
         List<String> left = new ArrayList<>();
         differences.forEach((path, difference) -> {
             // Otherwise the project has a directory where the application has put a file.
@@ -399,10 +388,7 @@ final class WritableVersion {
         note("volume " + shipment.volume() + " differs from the project in "
                 + String.join(", ", left.subList(0, Math.min(left.size(), NAMES_SHOWN_MAX)))
                 + (more ? " and more" : "")
-                + (upgraded
-                        ? "; deploy updates neither the application's data nor the files that it has changed."
-                        : "; until the managers and the volume's node are upgraded, deploy updates only the files that"
-                                + " git tracks and the application has not changed.")
+                + "; deploy updates neither the application's data nor the files that it has changed."
                 + " To apply the project's version, run: skep stack deploy " + stack + overwriteOptions(left, more));
     }
 

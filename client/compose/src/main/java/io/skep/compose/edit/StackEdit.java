@@ -211,7 +211,7 @@ public final class StackEdit implements Closeable {
         if (stored == null) {
             diagnostics.warning(
                     edited.origin(),
-                    "these files will not be stored, so keep your own copy; storing them needs Skep 0.5.0 on all managers, and the operator role for the whole stack");
+                    "these files will not be stored, so keep your own copy; storing them needs the operator role for the whole stack");
             return null;
         }
         Set<String> secrets = edited.data().stream()

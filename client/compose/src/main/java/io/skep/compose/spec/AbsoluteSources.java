@@ -14,7 +14,7 @@ final class AbsoluteSources {
 
     /** Returns a project in which the sources inside it are relative, except those that the stack has on its nodes. */
     static ComposeProject relativized(ComposeProject project, BindOptions binds, DeployedStack deployed) {
-        if (binds.mode() != RelativeBinds.SHIP || !deployed.upgraded()) {
+        if (binds.mode() != RelativeBinds.SHIP) {
             return project;
         }
         return project.withMountSources(mount -> {

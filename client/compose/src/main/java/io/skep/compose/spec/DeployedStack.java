@@ -15,10 +15,9 @@ import java.util.stream.Stream;
  *
  * @param specs the specs of the stack's services, by name
  * @param earlier the data that the stack has had
- * @param upgraded whether all managers have the feature {@link #LEVEL}
  * @param pinnedVolumes the volumes that are pinned under the volume policy {@code pinned}; empty under {@code docker}
  */
-public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<String> pinnedVolumes, Earlier earlier) {
+public record DeployedStack(Map<String, JsonView> specs, Set<String> pinnedVolumes, Earlier earlier) {
     /**
      * The data that the deployed specs may not show.
      *
@@ -32,15 +31,11 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
         }
     }
 
-    public DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<String> pinnedVolumes) {
-        this(specs, upgraded, pinnedVolumes, new Earlier(Set.of(), List.of()));
+    public DeployedStack(Map<String, JsonView> specs, Set<String> pinnedVolumes) {
+        this(specs, pinnedVolumes, new Earlier(Set.of(), List.of()));
     }
-    /** A new stack in a cluster of this release. */
-    public static final DeployedStack NONE = new DeployedStack(Map.of(), true, Set.of());
-
-    public static final int LEVEL = 5;
-
-    static final String UPGRADE = "this needs feature level " + LEVEL + " on all managers; upgrade Skep there";
+    /** A new stack . */
+    public static final DeployedStack NONE = new DeployedStack(Map.of(), Set.of());
 
     /**
      * Whether a service is deployed without {@link SkepLabel#VOLUMES}, and the volume policy has pinned all the given

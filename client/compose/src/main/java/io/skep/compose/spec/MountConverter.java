@@ -156,7 +156,7 @@ final class MountConverter {
     }
 
     private boolean ships() {
-        return binds == RelativeBinds.SHIP && scope.deployed().upgraded();
+        return binds == RelativeBinds.SHIP;
     }
 
     private static String shipHint(String path) {
@@ -210,9 +210,6 @@ final class MountConverter {
         // Creating an empty directory for a relative source would hide that the project's files are missing.
         boolean mustExist = create.isPresent() ? !create.flag() : isRelative(mount);
         creatable.merge(MountLabels.normalized(path), !mustExist, Boolean::logicalAnd);
-        if (!scope.deployed().upgraded() && !create.isPresent() && !MountLabels.isSystemPath(path)) {
-            scope.diagnostics().note(source, "the path must exist on the task's node until all managers are upgraded");
-        }
         return hostPath(given, path, create.flag(), spec);
     }
 
@@ -268,8 +265,6 @@ final class MountConverter {
                                 source,
                                 path + " stays the pinned volume " + name + ", as it is deployed" + shipHint(path));
             }
-        } else if (binds == RelativeBinds.SHIP) {
-            scope.diagnostics().error(source, "failed to ship " + path + ": " + DeployedStack.UPGRADE);
         } else if (binds == RelativeBinds.CONFIG) {
             scope.diagnostics()
                     .error(

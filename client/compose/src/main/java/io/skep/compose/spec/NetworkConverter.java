@@ -24,7 +24,6 @@ final class NetworkConverter {
             Pattern.compile("name=.*|enable_(icc|ip_masquerade)=true|host_binding_ipv4=0\\.0\\.0\\.0");
 
     private static final Set<String> PREDEFINED = Set.of("host", "bridge");
-    private static final Pattern WORD = Pattern.compile("[\\w.-]+");
 
     private final StackScope scope;
     private final Map<String, ComposeNode> services;
@@ -39,22 +38,10 @@ final class NetworkConverter {
     NetworkConverter(StackScope scope) {
         this.scope = scope;
         this.services = scope.project().services();
-        Map<String, String> byContainerName = new HashMap<>();
-        services.forEach((key, service) ->
-                byContainerName.put(service.get("container_name").text(), key));
         services.forEach((key, service) -> {
             for (String link : service.get("links").texts()) {
                 String[] parts = link.split(":", 2);
                 addAlias(parts[0], parts[parts.length - 1]);
-            }
-            // Older managers know only the aliases of the task spec, where a new one restarts the tasks.
-            if (!scope.deployed().upgraded()) {
-                mentionedWords(service).forEach(word -> {
-                    String named = byContainerName.get(word);
-                    if (named != null && !named.equals(key)) {
-                        addAlias(named, word);
-                    }
-                });
             }
             String name = service.get("container_name").text();
             if (scope.deployed().hasAlias(scope.serviceName(key), name)) {
@@ -74,17 +61,6 @@ final class NetworkConverter {
                 .filter(ComposeNode::isSet);
     }
 
-    private static Stream<String> mentionedWords(ComposeNode service) {
-        return Stream.of(
-                        service.get("environment").pairs().values(),
-                        service.get("command").texts(),
-                        service.get("entrypoint").texts(),
-                        service.get("healthcheck").get("test").texts())
-                .flatMap(texts -> texts.stream())
-                .flatMap(text -> WORD.matcher(text).results())
-                .map(word -> word.group());
-    }
-
     private void addAlias(String key, String alias) {
         if (!alias.equals(key)) {
             extraAliases.computeIfAbsent(key, _ -> new LinkedHashSet<>()).add(alias);
@@ -101,14 +77,12 @@ final class NetworkConverter {
         ComposeNode mode = service.get("network_mode");
         String provider = ServiceNetworkMode.provider(services, service);
         if (provider != null || mode.text().equals("none")) {
-            requireUpgraded(mode);
             labels.put(
                     SkepLabel.NETWORK_MODE.key(), provider == null ? "none" : "service:" + scope.serviceName(provider));
         }
         service.get("networks")
                 .members()
                 .forEach((network, attachment) -> fixedAddresses(attachment).forEach(address -> {
-                    requireUpgraded(address);
                     labels.merge(
                             SkepLabel.ADDRESSES.key(),
                             scope.name("networks", network) + "=" + address.text(),
@@ -123,10 +97,10 @@ final class NetworkConverter {
         boolean attached = !mode.isSet() || mode.text().equals("default");
         // Commands such as skep exec find a container name in the label, also where there is no DNS.
         boolean named = names.contains(service.get("container_name").text());
-        if (scope.deployed().upgraded() && (attached || named) && !names.isEmpty()) {
+        if ((attached || named) && !names.isEmpty()) {
             labels.put(SkepLabel.ALIASES.key(), String.join(",", names));
         }
-        if (scope.deployed().upgraded() && service.get("container_name").isSet()) {
+        if (service.get("container_name").isSet()) {
             labels.put(
                     SkepLabel.CONTAINER_NAME.key(),
                     service.get("container_name").text());
@@ -134,21 +108,8 @@ final class NetworkConverter {
         return labels;
     }
 
-    private void requireUpgraded(ComposeNode key) {
-        if (!scope.deployed().upgraded()) {
-            scope.diagnostics().error(key, DeployedStack.UPGRADE);
-        }
-    }
-
     List<Map<String, Object>> attachments(String key, ComposeNode service) {
         Set<String> extra = extraAliases.getOrDefault(key, Set.of());
-        ComposeNode name = service.get("container_name");
-        if (name.isSet() && !scope.deployed().upgraded() && !extra.contains(name.text())) {
-            scope.diagnostics()
-                    .note(
-                            name,
-                            "has no effect until all managers are upgraded; other services reach this one as " + key);
-        }
         ComposeNode mode = service.get("network_mode");
         return mode.isSet() && !mode.text().equals("default")
                 ? modeAttachments(service, mode)

@@ -78,10 +78,7 @@ final class PortConverter {
      */
     private String bound(String key, ComposeNode given, Port port) {
         ComposeNode address = given.get("host_ip");
-        if (!scope.deployed().upgraded()) {
-            scope.diagnostics()
-                    .error(address, "failed to bind a port to " + address.text() + ": " + DeployedStack.UPGRADE);
-        } else if (port.protocol().equals("sctp")) {
+        if (port.protocol().equals("sctp")) {
             scope.diagnostics().error(address, "only TCP and UDP ports can be bound to an address");
         }
         if (port.mode().equals("host")) {

@@ -67,9 +67,7 @@ public final class StackConverter {
                 project.root().get("services"),
                 networks.networks(),
                 data.objects(),
-                deployed.upgraded()
-                        ? new MountLabeler(services, mounts.creatablePaths(), deployed).labelled()
-                        : services,
+                new MountLabeler(services, mounts.creatablePaths(), deployed).labelled(),
                 project.inactiveServices().stream().map(scope::serviceName).collect(Collectors.toSet()),
                 mounts.shipments(),
                 new StackModel.Local(

@@ -250,7 +250,7 @@ class ProjectAdoptionPlanTest {
         return StackConverter.convert(
                 ComposeLoader.load(input, new Diagnostics()),
                 new BindOptions(RelativeBinds.SHIP, Set.of(), new CommandSite("node", List.of(), Map.of(), true)),
-                new DeployedStack(deployed, true, Set.of()),
+                new DeployedStack(deployed, Set.of()),
                 new Diagnostics());
     }
 

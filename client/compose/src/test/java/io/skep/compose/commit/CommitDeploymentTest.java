@@ -110,7 +110,6 @@ class CommitDeploymentTest {
         for (String path : List.of("/services", "/skep/stack-updates")) {
             daemon.respond(path, "[]");
         }
-        daemon.respond("/skep/features", "{Level: 6}");
         daemon.respond("/skep/volume-policy", "{}");
         daemon.respond("/skep/data", "{}");
         String cause = "node oak: failed to pull registry.test/web:1: manifest unknown";

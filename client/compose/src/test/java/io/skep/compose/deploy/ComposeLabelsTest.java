@@ -32,7 +32,6 @@ class ComposeLabelsTest {
     ComposeLabelsTest() throws YamlException {
         daemon.respond("/services", "[]");
         daemon.respond("/tasks", "[]");
-        daemon.respond("/skep/features", "{Level: 7}");
         daemon.respond(DRY_RUN, "{Services: [{}, {}]}");
     }
 

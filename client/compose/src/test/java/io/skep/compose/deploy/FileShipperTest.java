@@ -59,8 +59,6 @@ class FileShipperTest {
     private Path project = Path.of("");
     private String mount = "./conf:/conf";
     private long bytesMax = ShippingOptions.DEFAULT_BYTES_MAX;
-    private int level = 6;
-    private boolean nodeUpgraded = true;
     private Instant created = DEPLOYED;
     private boolean hasData;
     private @Nullable JsonView deployed;
@@ -207,10 +205,9 @@ class FileShipperTest {
         deploy();
         assertThat(notes).isEmpty();
 
-        nodeUpgraded = false;
         sh("git rm -qf conf/b.jpg");
         deploy();
-        assertThat(notes).singleElement().asString().contains("no longer has ./conf/b.jpg;", "0.4 deletes them");
+        assertThat(notes).singleElement().asString().contains("no longer has ./conf/b.jpg;");
     }
 
     @Test
@@ -222,20 +219,14 @@ class FileShipperTest {
     }
 
     @Test
-    void aVersionOfTheLastReleaseChangesOnlyWithTheProject() throws Exception {
-        level = 5;
+    void aStoredVersionWithoutARevisionChangesOnlyWithTheProject() throws Exception {
         first("echo 1 | tee conf/app.conf conf/theirs conf/consumed");
-        assertThat(labels()).doesNotContainKey("io.skep.files.revision");
+        keepOnlyTreeAndSeed();
         volume.putAll(Map.of("theirs", CHANGED_BY_APP, "consumed", MISSING));
-        level = 6;
         assertThat(deploy()).isEmpty();
 
         sh("echo 2 >conf/app.conf");
         volume.put("app.conf", OUTDATED);
-        nodeUpgraded = false;
-        assertThat(deploy()).isEmpty();
-        assertThat(notes).singleElement().asString().contains("are upgraded", "--overwrite ./conf/app.conf");
-        nodeUpgraded = true;
         assertThat(deploy()).hasSize(1);
         assertThat(tree("untracked")).containsExactly("app.conf");
         assertThat(labels()).containsEntry("io.skep.files.revision", "1");
@@ -243,10 +234,9 @@ class FileShipperTest {
 
     @Test
     void anImportedVolumeDoesNotGetBackWhatTheApplicationDeleted() throws Exception {
-        level = 5;
         hasData = true;
         first("echo 1 >conf/consumed");
-        level = 6;
+        keepOnlyTreeAndSeed();
         volume.put("consumed", MISSING);
         assertThat(deploy()).isEmpty();
 
@@ -351,6 +341,16 @@ class FileShipperTest {
         }
     }
 
+    /** Leaves the labels that format 5 has stored. */
+    private void keepOnlyTreeAndSeed() {
+        Map<String, String> labels = new HashMap<>(labels());
+        labels.keySet().removeIf(key -> key.startsWith("io.skep.files.") && !key.endsWith(".seed"));
+        JsonView spec = Objects.requireNonNull(deployed);
+        String[] mounts = {"TaskTemplate", "ContainerSpec", "Mounts"};
+        Object mount = SpecEdits.with(spec.list(mounts).getFirst().fields(), labels, "VolumeOptions", "Labels");
+        deployed = new JsonView(SpecEdits.with(spec.fields(), List.of(mount), mounts));
+    }
+
     private Map<String, String> labels() {
         return Objects.requireNonNullElse(deployed, JsonView.EMPTY)
                 .list("TaskTemplate", "ContainerSpec", "Mounts")
@@ -397,17 +397,7 @@ class FileShipperTest {
                 differences.getLast().put("Path", entry.path());
             }
         }
-        return JsonText.compact(Map.of(
-                        "Level",
-                        level,
-                        "Exists",
-                        hasData,
-                        "KeepsRemoved",
-                        nodeUpgraded,
-                        "UpdatesUntracked",
-                        nodeUpgraded,
-                        "Differences",
-                        differences))
+        return JsonText.compact(Map.of("Exists", hasData, "Differences", differences))
                 .getBytes(UTF_8);
     }
 

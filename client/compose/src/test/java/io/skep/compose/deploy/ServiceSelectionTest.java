@@ -177,7 +177,6 @@ class ServiceSelectionTest {
                 Stream.of(keys.split(" ", -1))
                         .filter(key -> !key.isEmpty())
                         .collect(Collectors.toMap(key -> "shop_" + key, _ -> JsonView.EMPTY)),
-                true,
                 Set.of());
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.skep.apitypes.stack.StackDeployment;
 import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.compose.deploy.DeployOptions.Resolve;
@@ -14,27 +15,24 @@ import io.skep.compose.deploy.StackDeployer.Submission;
 import io.skep.compose.deploy.StackDeployer.Waiting;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.TestProjects;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The stack app has the service old. Its new files replace that with web, which needs a network and a secret. Unless a
- * test says otherwise, the update is safe and the managers are those of 0.3.0, which leave the objects to the client.
+ * test says otherwise, the update is safe .
  */
 @Timeout(30)
 class StackDeployerTest {
@@ -45,17 +43,10 @@ class StackDeployerTest {
     private static final String ROTATE = "/skep/secrets/app_key/rotate";
     private static final List<String> CLEANUP = List.of("DELETE /secrets/created", "DELETE /networks/network");
 
-    private static final String LIMITS_OF_0_4 = """
-            400 | invalid update: the old and new specs exceed 4 MiB; split the stack
-            400 | a deployment changes at most 1000 services; split the stack
-            403 | access denied: otto is not an operator of stack app; an administrator can grant that role
-            413 | request body is larger than the limit of 8388608 bytes
-            """;
-
     private final CannedDaemon daemon = new CannedDaemon();
     private final StackApi api = new StackApi(daemon);
     private final List<String> lines = new ArrayList<>();
-    private final StackDeployer deployer = new StackDeployer(api, new ClientSideEngine(api, lines::add), lines::add);
+    private final StackDeployer deployer = new StackDeployer(api, lines::add);
     private boolean safe = true;
     private Instant now = Instant.EPOCH;
     private Duration clockStep = Duration.ZERO;
@@ -63,12 +54,9 @@ class StackDeployerTest {
     StackDeployerTest() throws IOException {
         daemon.respond("/services", "[{ID: old, Spec: {Name: app_old}}]");
         daemon.respond("/tasks", "[]");
-        daemon.respond("/configs", "[]");
-        daemon.respond("/configs/create", "{ID: record}");
         daemon.respond("/networks/create", "{Id: network}");
         daemon.respond("/secrets/create", "{ID: created}");
         daemon.respond("/skep/stacks/check", "{Services: [{}]}");
-        daemon.respond("/skep/features", "{Level: 5}");
         daemon.respond(LIST, "[]");
         daemon.respond(SUBMIT, "{ID: u1, Stack: app, Services: [app_web, app_old]}");
     }
@@ -78,13 +66,12 @@ class StackDeployerTest {
     }
 
     private StackRollback rollback(boolean detach) {
-        return new StackRollback(api, new ClientSideEngine(api, lines::add), "app", waiting(detach), lines::add);
+        return new StackRollback(api, "app", waiting(detach), lines::add);
     }
 
-    /** Prepares a plain deployment, on managers that carry it out. */
+    /** Prepares a plain deployment. */
     private void plain(String submitted) throws IOException {
         safe = false;
-        daemon.respond("/skep/features", "{Level: 6}");
         daemon.respond(SUBMIT, "{ID: u1, Stack: app, Plain: true, Phase: starting, " + submitted + "}");
         daemon.respond(PROGRESS, "{Services: [{Name: app_web, Status: 1/1 running}]}");
     }
@@ -133,9 +120,7 @@ class StackDeployerTest {
 
         deploy(false);
 
-        assertThat(daemon.changes())
-                .containsExactly(
-                        "POST /configs/create", "POST /networks/create", "POST /secrets/create", "POST " + SUBMIT);
+        assertThat(daemon.changes()).containsExactly("POST /networks/create", "POST /secrets/create", "POST " + SUBMIT);
         JsonView request = daemon.received(SUBMIT);
         assertThat(request.text("Origin")).isEqualTo("commit abc");
         assertThat(request.text("Key")).isEqualTo("key1");
@@ -151,14 +136,13 @@ class StackDeployerTest {
     @Test
     void aPlainDeployOnlySubmitsAndFollows() throws Exception {
         plain("Applied: [app_old, app_web], Warnings: {app_web: [no route]}");
-        daemon.respond("/configs", "[{ID: r1, Spec: {Name: app_skep-rollback-1}}]");
         ends("succeeded", "Plain: true, Applied: [app_old, app_web], Notes: [shared]");
 
         deploy(false);
 
         assertThat(daemon.changes()).containsExactly("POST /networks/create", "POST /secrets/create", "POST " + SUBMIT);
         assertThat(daemon.received(SUBMIT).flag("Plain")).isTrue();
-        assertJson(daemon.received(SUBMIT).at("Objects"), "{Created: [network, created], Replaced: [r1]}");
+        assertJson(daemon.received(SUBMIT).at("Objects"), "{Created: [network, created]}");
         assertThat(lines)
                 .containsExactly(
                         "Creating network app_default",
@@ -217,96 +201,8 @@ class StackDeployerTest {
     }
 
     @Test
-    void olderManagersGetTheChangesOneByOneAndARecord() throws Exception {
-        safe = false;
-        daemon.respond("/services/create", "{ID: web}");
-
-        deploy(true);
-
-        assertThat(daemon.changes())
-                .containsExactly(
-                        "POST /configs/create",
-                        "POST /networks/create",
-                        "POST /secrets/create",
-                        "DELETE /services/app_old",
-                        "POST /services/create");
-        assertJson(
-                JsonView.read(Base64.getDecoder()
-                                .decode(daemon.received("/configs/create").text("Data")))
-                        .at("Services"),
-                "[{Name: app_old, Spec: {Name: app_old}}, {Name: app_web}]");
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = LIMITS_OF_0_4)
-    void theClientMakesTheChangesThatManagersOf04Reject(int status, String message) throws Exception {
-        plain("");
-        daemon.respondInTurn(SUBMIT, response(status, "{message: '" + message + "'}"));
-        daemon.respond("/services/create", "{ID: web}");
-
-        deploy(true);
-
-        assertThat(changesAfterSubmission()).containsExactly("DELETE /services/app_old", "POST /services/create");
-        assertThat(lines).anyMatch(line -> line.startsWith("WARNING: this client makes the changes itself"));
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = LIMITS_OF_0_4)
-    void aRejectionByCurrentManagersIsFinalWhateverItsText(int status, String message) throws Exception {
-        plain("");
-        daemon.respond("/skep/features", "{Level: 7}");
-        daemon.respondInTurn(SUBMIT, response(status, "{code: conflict, message: '" + message + "'}"));
-
-        assertThatIOException().isThrownBy(() -> deploy(true)).withMessage(message);
-
-        assertThat(changesAfterSubmission()).isEqualTo(CLEANUP);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"true, split the stack", "false, invalid timeout"})
-    void otherRejectionsByManagersOf04AreFinal(boolean safeUpdate, String message) throws Exception {
-        plain("");
-        safe = safeUpdate;
-        daemon.respondInTurn(SUBMIT, response(400, "{message: " + message + "}"));
-
-        assertThatIOException().isThrownBy(() -> deploy(true)).withMessage(message);
-
-        assertThat(changesAfterSubmission()).isEqualTo(CLEANUP);
-    }
-
-    @Test
-    void theClientMakesTheChangesThatAreTooLargeForTheLeader() throws Exception {
-        plain("");
-        daemon.respond("/skep/features", "{Level: 7}");
-        daemon.respondInTurn(SUBMIT, response(400, "{code: too_large, message: any}"));
-        daemon.respond("/services/create", "{ID: web}");
-
-        deploy(true);
-
-        assertThat(changesAfterSubmission()).containsExactly("DELETE /services/app_old", "POST /services/create");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"2026, false, false", "2028, true, false", "2028, false, true"})
-    void onlyALaterDeploymentSupersedesTheRecordOfAnOlderClient(int year, boolean edit, boolean superseded)
-            throws Exception {
-        String record = Base64.getEncoder()
-                .encodeToString("{\"Services\": [{\"Name\": \"app_old\"}]}".getBytes(StandardCharsets.UTF_8));
-        daemon.respond("/skep/features", "{Level: 7}");
-        daemon.respond(
-                "/configs",
-                "[{UpdatedAt: '2027-01-01T00:00:00Z', Spec: {Name: app_skep-rollback-1, Data: '" + record + "'}}]");
-        daemon.respond(
-                "/skep/stacks/app/history",
-                "{Deployments: [{Direct: true, Edit: " + edit + ", StartedAt: '" + year + "-01-01T00:00:00Z'}]}");
-
-        assertThat(rollback(false).followsHistory(false)).isEqualTo(superseded);
-    }
-
-    @Test
     void aPlanWithoutServiceChangesNeedsNoSafeUpdate() throws Exception {
-        daemon.respondInTurn(LIST, response(501, "{}"));
-        daemon.respondInTurn("/skep/features", response(501, "{}"));
+        daemon.respond(PROGRESS, "{Services: []}");
         FileUploads none = new FileUploads("app", List.of(), () -> now);
 
         deployer.deploy(
@@ -329,18 +225,7 @@ class StackDeployerTest {
     }
 
     @Test
-    void otherStacksGetANewSecretOnceItHasWorked() throws Exception {
-        secretChanges();
-        ends("succeeded", "");
-
-        deploy(false);
-
-        assertThat(changesAfterSubmission()).containsExactly("POST " + ROTATE);
-        assertThat(lines).endsWith("Service other_web also uses app_key, and gets that version too");
-    }
-
-    @Test
-    void aRollbackRemovesTheNewObjectsAndReportsTheTasksLog() throws Exception {
+    void aRollbackLeavesTheNewObjectsToTheLeaderAndReportsTheTasksLog() throws Exception {
         ends("rolled_back", "Details: [web exited], FailedService: app_web, FailedTask: t1");
         daemon.respond("/tasks/t1", "{ID: t1, Status: {State: failed}, Spec: {ContainerSpec: {TTY: true}}}");
         daemon.respondInTurn("/tasks/t1/logs", "HTTP/1.1 200 OK\r\n\r\nstarting\nno database\n");
@@ -353,7 +238,7 @@ class StackDeployerTest {
                             .isEqualTo("stack app: rolled_back: web exited; last log line: no database");
                 });
 
-        assertThat(changesAfterSubmission()).endsWith(CLEANUP.toArray(String[]::new));
+        assertThat(changesAfterSubmission()).isEmpty();
     }
 
     @Test
@@ -368,11 +253,11 @@ class StackDeployerTest {
     }
 
     @Test
-    void aFailedCleanupDoesNotHideTheFailedUpdate() throws Exception {
-        ends("rolled_back", "");
+    void aFailedCleanupDoesNotHideTheRefusal() throws Exception {
+        daemon.respondInTurn(SUBMIT, response(400, "{code: too_large, message: split the stack}"));
         daemon.respondInTurn("/networks/network", response(409, "{message: in use}"));
 
-        assertThatExceptionOfType(SafeUpdateFailedException.class).isThrownBy(() -> deploy(false));
+        assertThatIOException().isThrownBy(() -> deploy(false)).withMessage("split the stack");
 
         assertThat(lines).endsWith("WARNING: failed to clean up the update's secrets, configs and networks: in use");
     }
@@ -430,18 +315,6 @@ class StackDeployerTest {
         assertThat(changesAfterSubmission()).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {403, 404, 501})
-    void anOlderManagerIsReportedBeforeAnythingChanges(int status) throws Exception {
-        daemon.respondInTurn(LIST, response(status, "{message: page not found}"));
-        String message = "this manager does not support safe updates; upgrade Skep";
-
-        assertThatIOException().isThrownBy(() -> deploy(false)).withMessage(message);
-        assertThatIOException().isThrownBy(() -> rollback(false).restoreData()).withMessage(message);
-        assertThat(rollback(false).active()).isEmpty();
-        assertThat(daemon.changes()).isEmpty();
-    }
-
     @Test
     void isUpdatingOnlyWhileAnUpdateIsKnownToBeUnfinished() throws Exception {
         daemon.respondInTurn(
@@ -479,35 +352,20 @@ class StackDeployerTest {
     }
 
     @Test
-    void rollingBackDataDropsTheRollbackRecordAndNamesTheKeptVolumes() throws Exception {
-        daemon.respond("/skep/stacks/app/rollback", "{ID: u1, Undoes: u0}");
-        daemon.respond(LIST + "/u0", "{StartedAt: '2026-01-02T03:04:05.678Z'}");
-        daemon.respond("/configs", "[{ID: r1, Spec: {Name: app_skep-rollback-1}}]");
+    void rollingBackDataNamesTheKeptVolumes() throws Exception {
+        daemon.respond("/skep/stacks/app/rollbacks", "{ID: u1, Undoes: u0}");
         ends("succeeded", "KeptVolumes: [app_db-old]");
+        StackDeployment submitted = Objects.requireNonNull(rollback(false).submit(null, true, RegistryLogins.NONE));
 
-        rollback(false).restoreData();
+        var _ = rollback(false).await(submitted);
 
-        assertThat(daemon.changes()).containsExactly("POST /skep/stacks/app/rollback", "DELETE /configs/r1");
         assertThat(lines)
                 .containsExactly(
-                        "Returning to the state before the update of 2026-01-02T03:04:05Z",
                         "The replaced data is kept in volume app_db-old. To get its files, run: skep volume export app_db-old DIRECTORY");
 
         ends("succeeded", "RestartError: web exited");
         assertThatExceptionOfType(SafeUpdateFailedException.class)
-                .isThrownBy(() -> rollback(false).restoreData());
-    }
-
-    @Test
-    void anOlderManagerNeverGetsARollbackThatItWouldMistakeForOneOfTheData() throws Exception {
-        daemon.respond("/skep/features", "{Level: 5}");
-        daemon.respondInTurn("/skep/stacks/app/rollbacks", response(404, "{message: page not found}"));
-
-        assertThat(rollback(false).followsHistory(false)).isFalse();
-        assertThatIOException()
-                .isThrownBy(() -> rollback(false).submit(4L, false, RegistryLogins.NONE))
-                .withMessageEndingWith("upgrade Skep on all managers");
-        assertThat(daemon.changes()).containsExactly("POST /skep/stacks/app/rollbacks");
+                .isThrownBy(() -> rollback(false).await(submitted));
     }
 
     @Test

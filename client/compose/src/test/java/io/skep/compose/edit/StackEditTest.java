@@ -101,12 +101,12 @@ class StackEditTest {
         assertThat(diagnostics.all()).singleElement().asString().contains("error: services.web.image", message);
     }
 
-    /** The registry is unreachable, a manager has the image, or the manager is too old to tell. */
+    /** The registry is unreachable, or a manager has the image. */
     @ParameterizedTest
-    @CsvSource({"500, 200, ''", "404, 200, 'albun:latest'", "404, 501, ''"})
-    void anImageThatANodeMayGetIsANote(int registryStatus, int lookupStatus, String kept) throws Exception {
+    @CsvSource({"500, ''", "404, 'albun:latest'"})
+    void anImageThatANodeMayGetIsANote(int registryStatus, String kept) throws Exception {
         daemon.respond("/distribution/albun:latest/json", registryStatus, "{message: no}");
-        daemon.respond("/skep/stacks/app/images/lookup", lookupStatus, "{Images: [{Reference: '" + kept + "'}]}");
+        daemon.respond("/skep/stacks/app/images/lookup", "{Images: [{Reference: '" + kept + "'}]}");
 
         assertThat(paste("services: {web: {image: albun}}").services()).hasSize(1);
         assertThat(diagnostics.all())
@@ -125,7 +125,6 @@ class StackEditTest {
         for (String list : List.of("/services", "/tasks", "/nodes")) {
             daemon.respond(list, "[]");
         }
-        daemon.respond("/skep/features", "{Level: 7}");
         daemon.respond("/skep/volume-policy", "{}");
         daemon.respond("/skep/data", "{}");
         daemon.respond("/skep/stacks/check", "{Services: [{}]}");

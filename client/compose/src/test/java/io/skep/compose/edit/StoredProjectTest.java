@@ -152,7 +152,7 @@ class StoredProjectTest {
                 .replace(volume, volume + "-version")
                 .replace(local.shipments().getFirst().key(), "sha256:1");
         DeployedStack deployed =
-                new DeployedStack(JsonView.read(json.getBytes(UTF_8)).members(), true, Set.of());
+                new DeployedStack(JsonView.read(json.getBytes(UTF_8)).members(), Set.of());
         StackFiles before = source(local);
         StackFiles after = before.withFiles(
                 before.files().stream()

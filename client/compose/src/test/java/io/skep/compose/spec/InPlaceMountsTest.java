@@ -110,7 +110,7 @@ class InPlaceMountsTest {
                 false,
                 false);
         DeployedStack removed =
-                new DeployedStack(Map.of(), true, Set.of(), new DeployedStack.Earlier(Set.of(), List.of(used)));
+                new DeployedStack(Map.of(), Set.of(), new DeployedStack.Earlier(Set.of(), List.of(used)));
 
         assertThat(convert("clone", DATA, CommandSite.ELSEWHERE, removed))
                 .isEqualTo(convert("app", DATA, on("oak"), DeployedStack.NONE));
@@ -121,7 +121,7 @@ class InPlaceMountsTest {
         UsedData.Converted converted =
                 new UsedData.Converted("app", root + "/app/data", root + "/app", "app_db", Map.of());
         DeployedStack removed = new DeployedStack(
-                Map.of(), true, Set.of(), new DeployedStack.Earlier(Set.of(), List.of(), List.of(converted)));
+                Map.of(), Set.of(), new DeployedStack.Earlier(Set.of(), List.of(), List.of(converted)));
         String mounts = DATA + ", ./data/file:/f:ro";
 
         JsonView spec = convert("app", mounts, on("oak"), removed);
@@ -137,7 +137,7 @@ class InPlaceMountsTest {
     }
 
     private static DeployedStack deployed(JsonView spec) {
-        return new DeployedStack(Map.of("app_web", spec), true, Set.of());
+        return new DeployedStack(Map.of("app_web", spec), Set.of());
     }
 
     private String sources(JsonView spec) {

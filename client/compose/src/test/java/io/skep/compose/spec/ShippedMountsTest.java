@@ -122,7 +122,7 @@ class ShippedMountsTest {
                         service, mount.text("Target"), mount.text("Source"), mount.text("VolumeOptions", "Subpath")))));
         Set<String> volumes =
                 Set.copyOf(mounts.stream().map(UsedData.Mount::source).toList());
-        return new DeployedStack(Map.of(), true, Set.of(), new DeployedStack.Earlier(volumes, mounts));
+        return new DeployedStack(Map.of(), Set.of(), new DeployedStack.Earlier(volumes, mounts));
     }
 
     private static UsedData.Mount used(String service, String target, String source, String subpath) {
@@ -153,16 +153,16 @@ class ShippedMountsTest {
         String services = "a: {volumes: [./data:/d]}";
         Map<String, JsonView> ours = deployed("a: {volumes: [./data:/d, /srv:/srv]}", RelativeBinds.HOST)
                 .specs();
-        Map<String, JsonView> dockers = specs(convert(
-                services, new BindOptions(RelativeBinds.HOST, Set.of()), new DeployedStack(Map.of(), false, Set.of())));
+        Map<String, JsonView> dockers =
+                unlabelled(deployed(services, RelativeBinds.HOST).specs());
         DeployedStack.Earlier volume =
                 new DeployedStack.Earlier(Set.of(RelativeSources.objectName("app", "./data")), List.of());
 
-        assertThat(describe(convert(services, SHIP, new DeployedStack(dockers, true, Set.of(), volume))))
+        assertThat(describe(convert(services, SHIP, new DeployedStack(dockers, Set.of(), volume))))
                 .isEqualTo("a /d rw WRITABLE ./data");
-        assertThat(describe(convert(services, SHIP, new DeployedStack(dockers, true, Set.of()))))
+        assertThat(describe(convert(services, SHIP, new DeployedStack(dockers, Set.of()))))
                 .isEqualTo("a /d rw");
-        assertThat(describe(convert(services, SHIP, new DeployedStack(ours, true, Set.of(), volume))))
+        assertThat(describe(convert(services, SHIP, new DeployedStack(ours, Set.of(), volume))))
                 .isEqualTo("a /d rw");
     }
 
@@ -188,12 +188,11 @@ class ShippedMountsTest {
         assertThat(fresh.local().unshipped()).extracting(ComposeNode::text).containsExactly(home + "/Pictures");
 
         Map<String, JsonView> onNodes = specs(StackConverter.convert(loaded, RelativeBinds.HOST, diagnostics));
-        DeployedStack deployed = new DeployedStack(onNodes, true, Set.of());
+        DeployedStack deployed = new DeployedStack(onNodes, Set.of());
         assertThat(specs(StackConverter.convert(loaded, SHIP, deployed, diagnostics)))
                 .isEqualTo(onNodes);
         DeployedStack removed = new DeployedStack(
                 Map.of(),
-                true,
                 Set.of(),
                 new DeployedStack.Earlier(Set.of(), List.of(used("app_a", "/c", link + "/config", ""))));
         assertThat(specs(StackConverter.convert(loaded, SHIP, removed, diagnostics)))
@@ -232,25 +231,14 @@ class ShippedMountsTest {
     }
 
     @Test
-    void olderManagersGetTheSpecsOfTheirRelease() throws IOException {
-        DeployedStack old = new DeployedStack(Map.of(), false, Set.of());
-        StackModel stack = convert("a: {container_name: x, volumes: [./conf/app.ini:/i, /v, /srv:/srv]}", SHIP, old);
-
-        assertThat(spec(stack, "app_a").texts("Labels")).containsOnlyKeys(StackLabels.NAMESPACE);
-        assertThat(stack.shipments()).isEmpty();
-        assertThatThrownBy(() -> convert("a: {volumes: [./conf:/c]}", SHIP, old))
-                .hasMessageContaining("upgrade Skep");
-    }
-
-    @Test
     void serviceOfAnOlderReleaseGetsNoLabelForVolumesThatArePinnedAlready() throws IOException {
         String named = "a: {volumes: [data:/d]}}\nvolumes: {data: {}";
-        Map<String, JsonView> old = specs(convert(named, SHIP, new DeployedStack(Map.of(), false, Set.of())));
-        DeployedStack pinned = new DeployedStack(old, true, Set.of("app_data"));
+        Map<String, JsonView> old = unlabelled(specs(convert(named, SHIP, DeployedStack.NONE)));
+        DeployedStack pinned = new DeployedStack(old, Set.of("app_data"));
 
         assertThat(spec(convert(named, SHIP, pinned), "app_a").texts("Labels")).containsOnlyKeys(StackLabels.NAMESPACE);
         for (StackModel labelled : List.of(
-                convert(named, SHIP, new DeployedStack(old, true, Set.of())),
+                convert(named, SHIP, new DeployedStack(old, Set.of())),
                 convert(named.replace("data:/d", "data:/d, /anonymous"), SHIP, pinned))) {
             assertThat(spec(labelled, "app_a").texts("Labels")).containsEntry("io.skep.volumes", "keep");
         }
@@ -261,7 +249,7 @@ class ShippedMountsTest {
         String first = "a: {volumes: ['./data:/d:Z', './conf/app.ini:/i:ro'], expose: [80], networks: [n]},"
                 + " b: {volumes: [./scratch:/s], scale: 2}";
         DeployedStack deployed =
-                new DeployedStack(specs(withNetwork(first, DeployedStack.NONE, diagnostics)), true, Set.of());
+                new DeployedStack(specs(withNetwork(first, DeployedStack.NONE, diagnostics)), Set.of());
         assertThat(diagnostics.all()).hasSize(6);
 
         Diagnostics unchanged = new Diagnostics();
@@ -291,7 +279,7 @@ class ShippedMountsTest {
 
     private DeployedStack deployed(String services, RelativeBinds binds) throws IOException {
         return new DeployedStack(
-                specs(convert(services, new BindOptions(binds, Set.of()), DeployedStack.NONE)), true, Set.of());
+                specs(convert(services, new BindOptions(binds, Set.of()), DeployedStack.NONE)), Set.of());
     }
 
     private StackModel convert(String services, BindOptions binds, DeployedStack deployed) throws IOException {
@@ -343,5 +331,13 @@ class ShippedMountsTest {
                             + Long.toOctalString(config.number("File", "Mode"))));
         }
         return String.join("; ", mounts);
+    }
+
+    /** Returns the specs as the docker CLI deploys them. */
+    private static Map<String, JsonView> unlabelled(Map<String, JsonView> specs) {
+        Map<String, JsonView> plain = new HashMap<>();
+        specs.forEach(
+                (name, spec) -> plain.put(name, new JsonView(Map.of("TaskTemplate", spec.fields("TaskTemplate")))));
+        return plain;
     }
 }

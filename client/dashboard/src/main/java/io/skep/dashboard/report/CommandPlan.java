@@ -109,10 +109,7 @@ public sealed interface CommandPlan extends CommandEvent {
             CANCEL,
             /** The deployment in progress is already rolling back. */
             AWAIT,
-            ABANDON,
-            /** Undoes the last deployment by the record of an earlier release. */
-            UNDO,
-            UNDO_WITH_DATA
+            ABANDON
         }
 
         /**
@@ -126,9 +123,6 @@ public sealed interface CommandPlan extends CommandEvent {
 
         @Override
         public List<DataLoss> losses() {
-            if (action == Action.UNDO_WITH_DATA) {
-                return List.of(DataLoss.of(Kind.WRITES_SINCE_DEPLOYMENT, stack));
-            }
             Instant since = Objects.requireNonNullElse(dataFrom, target).startedAt();
             return restored.isEmpty()
                     ? List.of()

@@ -20,7 +20,6 @@ import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.http.EngineConnection;
 import io.skep.http.JsonText;
 import java.io.IOException;
@@ -113,7 +112,7 @@ public final class ComposeHandler {
                             .digest((plan.changes() + " " + edit.replacesNewerFiles()).getBytes(UTF_8)));
             boolean confirmed = fingerprint.equals(confirmedFingerprint);
             if (confirmed) {
-                new StackDeployer(api, new ClientSideEngine(api, _ -> {}), _ -> {}).apply(plan);
+                new StackDeployer(api, _ -> {}).apply(plan);
             }
             return response(plan, fingerprint, confirmed, diagnostics.all());
         } catch (ComposeException e) {

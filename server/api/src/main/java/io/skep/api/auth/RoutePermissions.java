@@ -134,7 +134,6 @@ public final class RoutePermissions {
                 "GET /skep/stacks/{name}/source",
                 "PUT /skep/stacks/{name}/source",
                 "POST /skep/stacks/{name}/updates",
-                "POST /skep/stacks/{name}/rollback",
                 "POST /skep/stacks/{name}/rollbacks",
                 "GET /skep/stacks/{name}/rollbacks/preview",
                 "POST /skep/stacks/{name}/cancel",

@@ -3,6 +3,7 @@ package io.skep.api.swarm;
 import com.google.protobuf.Message;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
+import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonIn;
@@ -128,7 +129,11 @@ public final class SecretEndpoints {
         S spec = resource.reader().apply(call.json());
         if (spec instanceof ConfigSpec config
                 && StackRecords.isRecord(config.getAnnotations().getName())) {
-            StackRecordCheck.require(clusterProvider.cluster().read(), config);
+            // A client of 0.6.0 would deploy its content in a rollback, with an administrator's permissions.
+            throw new ApiException(
+                    400,
+                    "the name " + config.getAnnotations().getName()
+                            + " is reserved for a stack's rollback record; choose another name");
         }
         CommandResult result =
                 clusterProvider.execute(command -> resource.create().accept(command, spec));

@@ -80,13 +80,8 @@ public final class StackUpdateEndpoints {
         router.add(
                 DeploymentRoutes.HISTORY,
                 call -> history(call.path("name"), call.strictQuery().quick()));
-        // A path of its own, because earlier releases would ignore its fields and restore the data.
         router.add(DeploymentRoutes.ROLL_BACK, InputMode.WHOLE, this::rollBack);
         router.add(DeploymentRoutes.PREVIEW_ROLLBACK, call -> previewRollback(call.raw(), call.strictQuery()));
-        router.add(
-                DeploymentRoutes.ROLL_BACK_DATA,
-                InputMode.WHOLE,
-                call -> submit(call, RollBack.newBuilder(), call.body().timeoutSeconds()));
         router.add(
                 DeploymentRoutes.CANCEL,
                 call -> cancel(call.raw(), call.strictQuery().abandon()));
@@ -172,9 +167,7 @@ public final class StackUpdateEndpoints {
             request.setSource(sources.toRequest(call.path("name"), in.source()));
         }
         if (in.objects() != null) {
-            request.getObjectsBuilder()
-                    .addAllCreatedIds(in.objects().created())
-                    .addAllReplacedIds(in.objects().replaced());
+            request.getObjectsBuilder().addAllCreatedIds(in.objects().created());
         }
         ClusterState state = clusterProvider.cluster().read();
         VolumeSurveyor.Result volumes = VolumeSurveyor.Result.NONE;
@@ -233,7 +226,14 @@ public final class StackUpdateEndpoints {
         } else if (in.to() != null) {
             request.setTo(in.to());
         }
-        return submit(call, request, in.timeoutSeconds());
+        request.getTimeoutBuilder().setSeconds(in.timeoutSeconds());
+        String id = WideningGuard.execute(
+                        clusterProvider,
+                        call.raw(),
+                        command -> change(call.raw(), command).setRollBack(request))
+                .result()
+                .getId();
+        return id.isEmpty() ? Reply.json(JsonOut.of(None.NONE)) : call.reply(read(id, Integer.MAX_VALUE));
     }
 
     private List<StackDeployment> previewRollback(Call call, StackRollbackRequest.Query query) {
@@ -250,17 +250,6 @@ public final class StackUpdateEndpoints {
         return id.isEmpty()
                 ? List.of()
                 : List.of(describe(state, Lookups.require(state, Kind.STACK_UPDATE, id), null, null));
-    }
-
-    private Reply submit(TypedCall<?, ?, StackDeployment> call, RollBack.Builder request, long timeoutSeconds) {
-        request.getTimeoutBuilder().setSeconds(timeoutSeconds);
-        String id = WideningGuard.execute(
-                        clusterProvider,
-                        call.raw(),
-                        command -> change(call.raw(), command).setRollBack(request))
-                .result()
-                .getId();
-        return id.isEmpty() ? Reply.json(JsonOut.of(None.NONE)) : call.reply(read(id, Integer.MAX_VALUE));
     }
 
     private StackDeployment cancel(Call call, boolean abandon) {

@@ -17,7 +17,6 @@ import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.LocalProjectFiles;
-import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
@@ -154,7 +153,7 @@ class ComposeCorpusTest {
                     api.post("/networks/create", Map.of("Name", network.name(), "Driver", "overlay"));
                 }
             }
-            new StackDeployer(api, new ClientSideEngine(api, _ -> {}), _ -> {}).apply(plan(api, stack));
+            new StackDeployer(api, _ -> {}).apply(plan(api, stack));
             return plan(api, stack).changes().stream()
                     .allMatch(change -> change.action() == StackChange.Action.UNCHANGED);
         } finally {

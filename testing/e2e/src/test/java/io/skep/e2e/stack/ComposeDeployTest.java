@@ -393,7 +393,7 @@ class ComposeDeployTest {
                 {"Services": [{"Name": "wiki_web", "Spec": {"Name": "wiki_web"}}]}""");
         assertThat(manager.docker("config", "create", "wiki_skep-rollback-2", forged.toString())
                         .expectFailure())
-                .contains("does not have the spec in it");
+                .contains("is reserved");
 
         write("wiki/compose.yaml", BLOG + cache + "  old: {<<: *quick}\n" + volumes);
         release("wiki", "1", "true", "true");

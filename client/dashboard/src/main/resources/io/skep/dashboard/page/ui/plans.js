@@ -32,8 +32,6 @@ function rollback({ Stack, Action, Target, DataFrom, Changes, Restored, Unrestor
     cancel: `Cancels ${versionName(Target)}, and undoes these changes:`,
     await: `Waits for ${versionName(Target)}, which is already rolling back.`,
     abandon: `Ends ${versionName(Target)}, and starts ${app} with its settings and data as they are.`,
-    undo: `Undoes the last deployment of ${app}. The data stays as it is.`,
-    undo_with_data: `Undoes the last safe update of ${app}. Later writes are kept only as old data.`,
   };
   return [
     paragraph(titles[Action]),

@@ -34,7 +34,7 @@ function usageTab({ name, services, summary }) {
   return [
     services.length === 1
       ? usageCard(services[0].ID, { kind: 'service', name: services[0].Spec.Name })
-      // An older manager ignores the parameter, and would add up all stacks.
+      // Without a summary, the user sees only some of the services.
       : summary && historyCard('Usage', stack, usageCharts({})),
     card('Now', serviceTable(services, {})),
   ];

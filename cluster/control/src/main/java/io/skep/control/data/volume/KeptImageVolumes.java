@@ -56,7 +56,7 @@ public final class KeptImageVolumes {
             recall(state, completed.getCreateServiceBuilder().getSpecBuilder(), planned && isFromSkep(given));
         } else if (current != null
                 && StackUpdates.stackOf(current).equals(stack(given.getAnnotations()))
-                && (!isDeliberate(given, current.getSpec(), planned) || hasOlderClient(state, given))) {
+                && !isDeliberate(given, current.getSpec(), planned)) {
             carry(current.getSpec(), completed.getUpdateServiceBuilder().getSpecBuilder());
         }
         return completed.build();
@@ -89,14 +89,6 @@ public final class KeptImageVolumes {
     private static boolean isDeliberate(ServiceSpec given, ServiceSpec current, boolean planned) {
         return isFromSkep(given)
                 && (keepsVolumes(given) || (planned && !image(given.getTask()).equals(image(current.getTask()))));
-    }
-
-    /** A file may have those labels itself. The client of 0.3 stores a rollback record before it changes a service. */
-    private static boolean hasOlderClient(ClusterState state, ServiceSpec spec) {
-        return state.configs().values().stream()
-                .map(config -> config.getSpec().getAnnotations())
-                .anyMatch(config -> config.containsLabels(SkepLabel.DEPLOY_UNFINISHED.key())
-                        && stack(config).equals(stack(spec.getAnnotations())));
     }
 
     private static boolean isFromSkep(ServiceSpec spec) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * volumes. In the same way, it labels the binds that the update adds to {@link SkepLabel#DATA_MOUNTS}.
  */
 final class ImageVolumeKeeper {
-    /** A node of release 0.3 renames the volume without reporting that. */
+    /** The update goes on if a node does not report the rename. */
     private static final Duration RENAME_MAX = Duration.ofSeconds(10);
 
     private ImageVolumeKeeper() {}

@@ -1,5 +1,6 @@
 package io.skep.control.deployment.update;
 
+import io.skep.common.StackRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.service.rotation.DataKind;
@@ -10,6 +11,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Command;
+import io.skep.wire.Config;
 import io.skep.wire.RotateData;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
@@ -31,7 +33,7 @@ final class StackObjects {
         StartStackUpdate.Objects objects = finished.getRequest().getObjects();
         boolean undone = finished.getPhase() == StackUpdate.Phase.ROLLED_BACK
                 || finished.getPhase() == StackUpdate.Phase.ABORTED;
-        for (String id : undone ? objects.getCreatedIdsList() : objects.getReplacedIdsList()) {
+        for (String id : undone ? objects.getCreatedIdsList() : recordIds(transaction.state(), finished.getStack())) {
             remove(transaction, now, finished, id);
         }
         if (finished.getPhase() == StackUpdate.Phase.SUCCEEDED) {
@@ -42,6 +44,17 @@ final class StackObjects {
                         finished.toBuilder().addAllNotes(notes).build());
             }
         }
+    }
+
+    /** A stored rollback record describes a deployment that is no longer the last. */
+    private static List<String> recordIds(ClusterState state, String stack) {
+        return state.configs().values().stream()
+                .filter(config ->
+                        StackRecords.isRecord(config.getSpec().getAnnotations().getName())
+                                && StackUpdates.stackOf(config.getSpec().getAnnotations())
+                                        .equals(stack))
+                .map(Config::getId)
+                .toList();
     }
 
     private void remove(Transaction transaction, Instant now, StackUpdate update, String id) {

@@ -95,8 +95,7 @@ public final class UpdateRecords {
                         && !LiveCopies.isForRun(update)
                         && (outcome != Phase.SUPERSEDED || !update.getUndoes().isEmpty());
         if (undone) {
-            // A rollback that a leader of an earlier release began has restored its specs without recording that.
-            if (update.getUndoes().isEmpty() || outcome == Phase.SUCCEEDED) {
+            if (update.getUndoes().isEmpty()) {
                 update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));
             }
             update.clearPrevious();

@@ -11,7 +11,6 @@ import io.skep.control.data.volume.KeptImageVolumes;
 import io.skep.control.data.volume.RecordedMounts;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
-import io.skep.wire.Config;
 import io.skep.wire.DataRecord;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -65,20 +64,6 @@ final class KeptImageVolumesTest {
         } else {
             shop.deploy(fromDocker());
         }
-        assertThat(volumes()).containsExactly(KEPT);
-    }
-
-    @Test
-    void anOlderClientKeepsItAlthoughTheFileHasSkepsLabels() {
-        shop.deployOnB(fromSkep());
-        Config.Builder record = Config.newBuilder().setId("record");
-        record.getSpecBuilder()
-                .getAnnotationsBuilder()
-                .setName("shop_skep-rollback-1")
-                .putLabels(StackLabels.NAMESPACE, "shop")
-                .putLabels(SkepLabel.DEPLOY_UNFINISHED.key(), "true");
-        shop.cluster.change(transaction -> transaction.put(Kind.CONFIG, record.build()));
-        update(fromDocker().setAnnotations(fromSkep().getAnnotations()));
         assertThat(volumes()).containsExactly(KEPT);
     }
 

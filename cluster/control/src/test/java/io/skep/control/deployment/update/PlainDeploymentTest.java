@@ -21,6 +21,7 @@ import io.skep.wire.Annotations;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
+import io.skep.wire.Config;
 import io.skep.wire.FileTarget;
 import io.skep.wire.Mount;
 import io.skep.wire.NodeRole;
@@ -203,22 +204,32 @@ final class PlainDeploymentTest {
         ServiceSpec.Builder db = using(db(BROKEN), secret);
         db.getTaskBuilder().addNetworksBuilder().setTarget(network);
 
-        deploy(
-                request -> request.getObjectsBuilder()
-                        .addCreatedIds(network)
-                        .addCreatedIds(secret)
-                        .addReplacedIds(unrelated),
-                db);
+        deploy(request -> request.getObjectsBuilder().addCreatedIds(network).addCreatedIds(secret), db);
         reach(Phase.ROLLED_BACK);
 
         assertThat(running()).containsExactly("shop_db app:1", "shop_web app:1");
         assertThat(cluster.state().networks().get(network)).isNull();
         assertThat(cluster.state().secrets().values()).map(each -> each.getId()).containsExactly(unrelated);
         assertThat(StackUpdateFindings.of(cluster.state(), cluster.world.now())).hasSize(1);
+    }
 
-        deploy(request -> request.getObjectsBuilder().addReplacedIds(unrelated), db("app:2"));
+    @Test
+    void aStoredRollbackRecordStaysUntilADeploymentOfItsStackDoes() {
+        for (String stack : List.of("shop", "blog")) {
+            Config.Builder record = Config.newBuilder().setId(stack);
+            record.getSpecBuilder()
+                    .getAnnotationsBuilder()
+                    .setName(stack + "_skep-rollback-1")
+                    .putLabels(StackLabels.NAMESPACE, stack);
+            cluster.change(transaction -> transaction.put(Kind.CONFIG, record.build()));
+        }
+        deploy(request -> request.getObjectsBuilder(), spec("web", BROKEN));
+        reach(Phase.ROLLED_BACK);
+        assertThat(cluster.state().configs().values()).hasSize(2);
+
+        deploy(request -> request.getObjectsBuilder(), spec("web", "app:2"));
         reach(Phase.SUCCEEDED);
-        assertThat(cluster.state().secrets().values()).isEmpty();
+        assertThat(cluster.state().configs().values()).map(Config::getId).containsExactly("blog");
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.skep.e2e.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.install.EarlierRelease;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -19,10 +18,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks who makes the changes of a plain deployment, the leader or this client, with a manager of each release. */
+/** Plain deployments at the limits of the leader: with a role for only some services, and of a large stack. */
 @Tag("privileged")
-class DeploymentEnginesTest {
-    private static final String BY_CLIENT = "this client makes the changes itself";
+class DeploymentLimitsTest {
 
     /** The socket team may change web, and cannot see db. */
     private static final String WEB = """
@@ -52,7 +50,7 @@ class DeploymentEnginesTest {
         manager.startWithContainers();
         deployShop();
 
-        assertThat(updateAsOperatorOfWeb()).doesNotContain(BY_CLIENT);
+        updateAsOperatorOfWeb();
         assertThat(deploy(teamSocket(), "shop", WEB.formatted("sleep never")).expectFailure())
                 .contains("the stack was rolled back;");
         assertThat(arguments("shop_web")).isEqualTo("[sleep 2000]");
@@ -63,38 +61,14 @@ class DeploymentEnginesTest {
                 .containsPattern("(?m)^3 .* socket:team .* rolled back")
                 .containsPattern("(?m)^4 .* applied +\\(current\\)");
 
-        assertThat(deployLarge("1") + deployLarge("2")).doesNotContain(BY_CLIENT);
+        deployLarge("1", 50).expect();
+        deployLarge("2", 50).expect();
+        assertThat(arguments("large_s49")).isEqualTo("[2]");
+        assertThat(deployLarge("3", 90).expectFailure()).contains("split the stack");
+        assertThat(arguments("large_s49")).isEqualTo("[2]");
         assertThat(manager.skep("stack", "history", "large").expect()).containsPattern("(?m)^2 .* succeeded");
         manager.skep("stack", "rollback", "large").expect();
         assertThat(arguments("large_s49")).isEqualTo("[1]");
-    }
-
-    @Test
-    void theClientMakesOnlyTheChangesThat040Rejects() throws IOException {
-        manager.startRelease(EarlierRelease.V0_4_0.skepd());
-        deployShop();
-
-        assertThat(updateAsOperatorOfWeb()).contains(BY_CLIENT);
-        assertThat(deployLarge("1")).contains(BY_CLIENT);
-        assertThat(manager.skep("stack", "history", "shop").expect()).containsPattern("(?m)^1 .* succeeded");
-    }
-
-    @Test
-    void theClientDeploysAndRollsBackOn030() throws IOException {
-        manager.startRelease(EarlierRelease.V0_3_0.skepd());
-        deployShop();
-
-        deploy(manager.socket(), "shop", WEB.formatted("sleep 2000") + DB).expect();
-        assertThat(arguments("shop_web")).isEqualTo("[sleep 2000]");
-        manager.skep("stack", "rollback", "shop").expect();
-        assertThat(arguments("shop_web")).isEqualTo("[sleep 1000]");
-        assertThat(manager.skep("stack", "history", "shop").expectFailure()).contains("keeps no history");
-        String newerLabel =
-                WEB.formatted("sleep 3000").replace("web}, update", "web, io.skep.tls.trust: 'true'}, update");
-        assertThat(deploy(manager.socket(), "shop", newerLabel).expectFailure())
-                .contains("io.skep.tls.trust needs feature level 6");
-        assertThat(arguments("shop_web")).isEqualTo("[sleep 1000]");
-        manager.skep("stack", "rm", "shop", "--volumes", "--yes").expect();
     }
 
     private void deployShop() throws IOException {
@@ -103,26 +77,21 @@ class DeploymentEnginesTest {
         deploy(manager.socket(), "shop", WEB.formatted("sleep 1000") + DB).expect();
     }
 
-    private String updateAsOperatorOfWeb() throws IOException {
+    private void updateAsOperatorOfWeb() throws IOException {
         manager.skep("access", "socket", "team", "--stack", "other").expect();
         manager.skep("access", "grant", "socket:team", "operator", "--label", "team=web")
                 .expect();
-        String output =
-                deploy(teamSocket(), "shop", WEB.formatted("sleep 2000")).expect();
+        deploy(teamSocket(), "shop", WEB.formatted("sleep 2000")).expect();
         assertThat(arguments("shop_web")).isEqualTo("[sleep 2000]");
-        return output;
     }
 
-    /** Deploys 5 MB of specs. */
-    private String deployLarge(String version) throws IOException {
+    /** Deploys 100 kB of specs for each service. */
+    private Shell.Result deployLarge(String version, int count) throws IOException {
         String shared = "x-s: &s {image: 'bb:1', command: '%s', environment: {FILL: %s}, deploy: {replicas: 0}}\n"
                 .formatted(version, "x".repeat(100_000));
         String services =
-                IntStream.range(0, 50).mapToObj(i -> "  s" + i + ": *s\n").collect(Collectors.joining());
-        String output = deploy(manager.socket(), "large", shared + "services:\n" + services)
-                .expect();
-        assertThat(arguments("large_s49")).isEqualTo("[" + version + "]");
-        return output;
+                IntStream.range(0, count).mapToObj(i -> "  s" + i + ": *s\n").collect(Collectors.joining());
+        return deploy(manager.socket(), "large", shared + "services:\n" + services);
     }
 
     private Shell.Result deploy(String host, String stack, String content) throws IOException {

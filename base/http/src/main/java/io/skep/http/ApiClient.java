@@ -80,7 +80,7 @@ public class ApiClient implements AutoCloseable {
         return get(path).list();
     }
 
-    /** Returns null if the object does not exist, or if an older daemon lacks the endpoint. */
+    /** Returns null if the object does not exist, or if the daemon lacks the endpoint, as Docker Engine does. */
     public <R> @Nullable R find(RouteCall<?, ?, R> call) throws IOException {
         try {
             return call(call);

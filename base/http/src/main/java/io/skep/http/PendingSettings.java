@@ -41,10 +41,7 @@ public final class PendingSettings {
                                             "a certificate is pending for " + text + "; see \"skep proxy status\""))
                     .toList();
         } catch (IOException e) {
-            // Skep 0.3 lacks the endpoint.
-            return e instanceof ApiStatusException rejection && rejection.status() == 404
-                    ? List.of()
-                    : List.of("the change is stored, but waiting for the nodes failed: " + e.getMessage());
+            return List.of("the change is stored, but waiting for the nodes failed: " + e.getMessage());
         }
     }
 

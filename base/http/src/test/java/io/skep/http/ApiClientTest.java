@@ -71,8 +71,6 @@ class ApiClientTest {
         assertThat(PendingSettings.await(api, "proxy"))
                 .containsExactly("a certificate is pending for a.example: x; see \"skep proxy status\"");
 
-        firstResponse = response(404, "page not found");
-        assertThat(PendingSettings.await(api, "proxy")).isEmpty();
         firstResponse = response(503, "no leader");
         assertThat(PendingSettings.await(api, "proxy"))
                 .containsExactly(

@@ -10,11 +10,9 @@ import io.skep.control.data.ledger.HostPathSurvey;
 import io.skep.control.data.mount.UserStopPolicies;
 import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.data.replica.ReplicatedCluster;
-import io.skep.control.deployment.isolation.StackIsolation;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.model.StandbyDuties;
 import io.skep.control.network.proxy.ProbeRing;
 import io.skep.store.Kind;
 import io.skep.wire.BackupRepository;
@@ -484,14 +482,16 @@ final class DockerEngineWorkerTest {
 
     @Test
     void isNotAskedWhetherItCouldStartAService() {
-        assertThat(StandbyDuties.areCheckedBy(skep.worker())).isTrue();
-        assertThat(StandbyDuties.areCheckedBy(docker.worker())).isFalse();
-    }
+        ServiceSpec.Builder web = app();
+        web.getAnnotationsBuilder().setName("shop_web");
+        inBoth(setting -> {
+            setting.cluster.setAvailability("a", Availability.PAUSE);
+            setting.run(command -> command.getCreateServiceBuilder().setSpec(web));
+            startOnB(setting, "replicated");
+        });
 
-    @Test
-    void isNotTrustedToIsolateAStack() {
-        assertThat(StackIsolation.isSupportedBy(skep.worker())).isTrue();
-        assertThat(StackIsolation.isSupportedBy(docker.worker())).isFalse();
+        assertThat(skep.worker().getStandbyDutiesList()).isNotEmpty();
+        assertThat(docker.worker().getStandbyDutiesList()).isEmpty();
     }
 
     @Test

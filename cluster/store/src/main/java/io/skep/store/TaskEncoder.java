@@ -181,7 +181,7 @@ final class TaskEncoder {
     }
 
     private static void addRest(TaskChange.Builder change, Task before, Task after) {
-        // An empty message removes it, because older releases fail on the number of an unknown cleared field.
+        // An empty message removes it, as the stored logs have it.
         if (!after.getHandover().equals(before.getHandover())) {
             change.getRestBuilder().setHandover(after.getHandover());
         }
@@ -257,7 +257,7 @@ final class TaskEncoder {
                 change.addCleared(TaskStatus.APPLIED_BY_FIELD_NUMBER);
             }
         }
-        // An empty message removes it, because older releases fail on the number of an unknown cleared field.
+        // An empty message removes it, as the stored logs have it.
         if (!after.getReasonCode().equals(before.getReasonCode())) {
             change.getRestBuilder().setReasonCode(after.getReasonCode());
         }

@@ -63,7 +63,7 @@ final class ManagerSurvey {
         return answers;
     }
 
-    /** A manager that does not say counts as part of a quorum. Those before 0.6.0 cannot. */
+    /** A manager that does not say counts as part of a quorum. */
     private DescribeTakeoverResponse describe(String address) {
         try {
             ManagedChannel channel = new ManagerChannels(settings.version(), "", settings.clock())

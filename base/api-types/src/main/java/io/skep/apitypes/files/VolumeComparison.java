@@ -9,7 +9,7 @@ import java.util.List;
  * @param updatesUntracked whether its node can update files that git does not track
  * @param count the number of differences, including those that are not listed
  * @param differences up to 10,000 updatable ones and 10,000 others
- * @param keepsRemoved whether its node sets aside the files that a deployment removes; absent before 0.5.0
+ * @param keepsRemoved always true: its node sets aside the files that a deployment removes
  */
 public record VolumeComparison(
         boolean exists, boolean updatesUntracked, long count, List<Difference> differences, boolean keepsRemoved) {

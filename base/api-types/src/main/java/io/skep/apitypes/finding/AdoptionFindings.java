@@ -59,7 +59,7 @@ public final class AdoptionFindings {
                 + ControlCharacters.escape(finding.message().replaceAll("\\s+", " "));
     }
 
-    /** Returns a finding for the client. The code has its own line, which clients before 0.5.0 ignore. */
+    /** Returns a finding for the client. The code has its own line. */
     public static String encode(Finding finding) {
         String project = project(finding).isEmpty() ? "" : PROJECT + ControlCharacters.escape(project(finding)) + "\n";
         return CODE + JsonEnums.name(finding.code()) + "\n" + project + line(finding);

@@ -379,7 +379,7 @@ public enum FindingCode {
     PERIODIC_COPY_FAILED(Category.DATA),
     /** A periodic copy is much older than its interval. */
     PERIODIC_COPY_OVERDUE(Category.DATA),
-    /** A periodic copy is not refreshed, because its source is missing. Before 0.6.0, also if that was emptied. */
+    /** A periodic copy is not refreshed, because its source is missing. */
     PERIODIC_COPY_REFUSED(Category.DATA),
     /** Periodically copied data was emptied or replaced, and the standby keeps its former files for a week. */
     PERIODIC_COPY_EMPTIED(Category.DATA),

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads API records from parsed JSON, as Go does: names are case-insensitive, unknown fields are ignored, and null
- * equals absent. An absent field is null if it is nullable, and otherwise empty, so an older peer's response can be
- * read too.
+ * equals absent. An absent field is null if it is nullable, and otherwise empty, so a response of the previous release
+ * can be read too.
  */
 public final class JsonDecoder {
     private JsonDecoder() {}

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param privileged rejected: the task has the privileges of its service
  * @param entrypoint replaces the service's; one empty word removes it
  * @param taskId the replica whose volumes to use
- * @param variant a spec to run instead of the service's; needs feature level 7
+ * @param variant a spec to run instead of the service's
  */
 public record OneOffRequest(
         List<String> cmd,

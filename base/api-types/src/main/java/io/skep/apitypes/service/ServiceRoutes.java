@@ -21,11 +21,11 @@ public final class ServiceRoutes {
 
     /**
      * Stops a service, removes its tasks, and frees its ports and routes. It then has {@code "Down": true} too.
-     * Starting it fails while another service has one of them. It needs feature level 7.
+     * Starting it fails while another service has one of them.
      */
     public static final ApiRoute<StateQuery, None, ChangedService> DOWN = stateChange("down");
 
-    /** Stops a service; one that is down takes its ports and routes again. It needs feature level 7. */
+    /** Stops a service; one that is down takes its ports and routes again. */
     public static final ApiRoute<StateQuery, None, ChangedService> CREATE = stateChange("create");
 
     /**
@@ -39,8 +39,8 @@ public final class ServiceRoutes {
 
     /**
      * Creates a one-off task that lasts as long as the connection. See <a
-     * href="../guides/daily-use.md#run-a-command-in-a-new-container">skep run</a>. It needs feature level 6 and the
-     * same access as {@code POST /containers/{id}/exec}, and takes over the connection as attach does.
+     * href="../guides/daily-use.md#run-a-command-in-a-new-container">skep run</a>. It needs the same access as
+     * {@code POST /containers/{id}/exec}, and takes over the connection as attach does.
      *
      * <p>The response has a line for each change. Attach to the container, send {@code s} to start it, and send a
      * newline every 10 seconds. {@code GET /tasks} lists such tasks only with the filter {@code runtime=one-off}.

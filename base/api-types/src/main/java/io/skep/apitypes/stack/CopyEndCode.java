@@ -16,7 +16,7 @@ public enum CopyEndCode {
     /** A value of a newer release. */
     UNKNOWN("");
 
-    /** Part of the stored format, and all that managers of 0.4 send. */
+    /** Part of the stored format. */
     private final String prefix;
 
     CopyEndCode(String prefix) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param deployments newest first
  * @param copies newest first
  * @param warnings the nodes that could not be asked
- * @param policy the stack's policy; since 0.6.0
+ * @param policy the stack's policy
  */
 public record DeploymentHistory(
         long current,

@@ -21,10 +21,9 @@ public record DeploymentProgress(String since, String deployment, List<ServiceSt
      * @param failed whether waiting longer is pointless
      * @param blocked whether its tasks wait for another service
      * @param failedTask the ID of the task whose log may show the cause, or empty
-     * @param started whether each task of its present spec has started, even if it has exited since; since 0.5.0
-     * @param ready whether each of those has completed, or runs and has passed its health check, however briefly; since
-     *     0.5.0
-     * @param portConflicts its published ports that another process holds on some node; since 0.6.0
+     * @param started whether each task of its present spec has started, even if it has exited since
+     * @param ready whether each of those has completed, or runs and has passed its health check, however briefly
+     * @param portConflicts its published ports that another process holds on some node
      */
     public record ServiceState(
             String name,

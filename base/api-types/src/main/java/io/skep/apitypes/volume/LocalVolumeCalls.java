@@ -34,7 +34,7 @@ public final class LocalVolumeCalls {
             .withQuery(ProjectNode.Query.class)
             .returnsNoBody(204);
 
-    /** Finds the volumes whose data a Docker Engine on the node has. Needs feature level 7. */
+    /** Finds the volumes whose data a Docker Engine on the node has. */
     public static final ApiRoute<None, DockerVolumeNames, DockerVolumeDirectories> IN_DOCKER = ApiRoute.of(
                     "POST", "/skep/local-volumes/in-docker")
             .takes(DockerVolumeNames.class)
@@ -47,7 +47,7 @@ public final class LocalVolumeCalls {
             .returnsBytes("application/octet-stream")
             .withStatus(101, 200);
 
-    /** Copies a directory that may be in use, for {@link #COMMIT_IMPORT}. Needs feature level 7. */
+    /** Copies a directory that may be in use, for {@link #COMMIT_IMPORT}. */
     public static final ApiRoute<None, ImportPass, ImportedVolume.Receipt> STAGE_IMPORT = ApiRoute.of(
                     "POST", "/skep/local-volumes/{name}/import/passes")
             .takes(ImportPass.class)

@@ -8,7 +8,7 @@ import java.util.List;
  * @param nodeId its ID; empty if the client is on another computer
  * @param node its name
  * @param writtenPaths the host paths that stacks write to there
- * @param olderNode whether a node with the client's host name runs Docker Engine or an older Skep, and cannot tell
+ * @param olderNode whether a node with the client's host name runs Docker Engine, and cannot tell
  */
 public record ProjectNode(String nodeId, String node, List<String> writtenPaths, boolean olderNode) {
     /**

@@ -48,7 +48,7 @@ public record ReplicationDetails(
         SYNC,
         /** In passes. */
         PERIODIC,
-        /** A value of a newer release, or a response of an earlier one. */
+        /** A value of a newer release. */
         UNKNOWN
     }
 

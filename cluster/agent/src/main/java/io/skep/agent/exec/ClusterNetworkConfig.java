@@ -39,7 +39,7 @@ public record ClusterNetworkConfig(
     /** Extracts the configuration from a session message. */
     public static ClusterNetworkConfig of(SessionMessage message) {
         Node node = message.getNode();
-        // Older managers send only the ingress attachment.
+        // Old Docker managers send only the ingress attachment.
         boolean old = node.getAttachmentsCount() == 0 && node.hasAttachment();
         return new ClusterNetworkConfig(
                 old ? List.of(node.getAttachment()) : node.getAttachmentsList(),

@@ -140,7 +140,7 @@ public final class LabelSpelling {
         for (ObjectLabels labels : objects) {
             for (String key : new TreeSet<>(labels.keys())) {
                 String meant = labels.before().contains(key) || accepted.contains(key) ? null : meant(key, labels);
-                // Release 0.4.0 accepts the short forms, so they only get their warning.
+                // Deployed files may have the short forms, so they only get their warning.
                 if (meant != null && RESTRICTING.contains(meant) && isNear(plain(key), meant)) {
                     throw new CommandException(
                             Code.INVALID_ARGUMENT, "unknown label " + key + "; did you mean " + meant + "?");

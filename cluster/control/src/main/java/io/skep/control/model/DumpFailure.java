@@ -8,7 +8,6 @@ import java.util.regex.Pattern;
  * service's environment, so it is cut off for logs, node conditions and callers who may not read that environment.
  */
 public final class DumpFailure {
-    /** Nodes with Skep 0.2 report the same text. */
     private static final Pattern WITH_OUTPUT =
             Pattern.compile("(the dump command in container ([^. ]*)\\S* exited with -?[0-9]+): .*", Pattern.DOTALL);
 

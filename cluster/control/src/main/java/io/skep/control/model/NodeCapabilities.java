@@ -13,8 +13,8 @@ public final class NodeCapabilities {
         return node != null && node.getDescription().getPlatform().getOs().equals("windows");
     }
 
-    public static boolean isSkep(Node node) {
-        return node.getDescription().getEngine().containsLabels(SkepLabel.VERSION.key());
+    public static boolean isSkep(@Nullable Node node) {
+        return node != null && node.getDescription().getEngine().containsLabels(SkepLabel.VERSION.key());
     }
 
     /** Returns whether a node runs the HTTPS proxy while that is on. */

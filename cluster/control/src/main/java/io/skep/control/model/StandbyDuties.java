@@ -15,10 +15,6 @@ public final class StandbyDuties {
 
     private StandbyDuties() {}
 
-    public static boolean areCheckedBy(Node node) {
-        return NodeCapabilities.isSkep(node);
-    }
-
     /** Returns a node's duty for any version of a service, or null. */
     public static @Nullable StandbyDuty duty(@Nullable Node node, String serviceId) {
         if (node == null || node.getStandbyDutiesCount() == 0) {

@@ -19,7 +19,7 @@ public record TaskSockets(List<ListeningSocket> sockets) {
         REACHABLE
     }
 
-    /** Returns null if the sockets are unknown: the task has just started, or runs on Docker or an older Skep. */
+    /** Returns null if the sockets are unknown: the task has just started, or runs on Docker Engine. */
     public static @Nullable TaskSockets of(Task task) {
         Reachability report = task.getStatus().getContainer().getReachability();
         return task.getStatus().getContainer().hasReachability() && !report.getSocketsUnknown()

@@ -30,7 +30,6 @@ import java.util.concurrent.TimeUnit;
  * <p>When a node registers from a new address, all managers are queried about its old session. If the node resumes that
  * session, it is the same process. If the old connection is closed or unresponsive, the node has moved. If the old
  * connection is alive, there are two hosts. This needs no support from the node, so it also works for Docker Engines.
- * Managers of releases without this check count as having no session.
  *
  * <p>Thread-safe. Retains one rejected address per node, for {@link #RETENTION} after its last attempt.
  */

@@ -123,7 +123,7 @@ final class LanDnsNames {
                     .filter(NodeCapabilities::runsProxy)
                     .forEach(node -> proxy.addNodes(Objects.requireNonNull(places.get(node.getId()))));
         } else {
-            // Listed as a node, which earlier releases understand too.
+            // The floating address is listed as a node.
             proxy.addNodes(names.getNodesCount());
             names.addNodesBuilder().setName(name).addAddresses(floating).setReady(true);
         }

@@ -6,7 +6,6 @@ import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.skep.control.model.ProtoTimes;
 import io.skep.manager.rpc.AsyncResponses;
@@ -38,8 +37,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each manager reads the others' clocks every {@link #PERIOD}, and advances the readings with its monotonic clock.
  * While its own clock is close to the median, it uses its own. Of two clocks in the middle, the one that has not jumped
- * wins, or else the earlier one. Without recent readings of a majority, the last agreed time runs on. Managers of
- * releases that do not tell their time have no vote.
+ * wins, or else the earlier one. Without recent readings of a majority, the last agreed time runs on.
  *
  * <p>The leader's time never goes back. So if no second clock confirms a jump of more than {@link #SUSPICIOUS_JUMP}, as
  * with a single manager, {@link #instant} follows it only once it has lasted for {@link #PROBATION}.
@@ -75,7 +73,6 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
 
     private final ManagerEnvironment environment;
     private final Map<String, Reading> readings = new HashMap<>();
-    private final Set<String> withoutVote = new HashSet<>();
     private final Set<String> calling = new HashSet<>();
     private List<Member> otherVoters = List.of();
     private boolean voter;
@@ -111,7 +108,6 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
             var _ = instant();
             List<String> ids = otherVoters.stream().map(Member::nodeId).toList();
             readings.keySet().retainAll(ids);
-            withoutVote.retainAll(ids);
             due = otherVoters.stream()
                     .filter(each -> calling.add(each.nodeId()))
                     .toList();
@@ -150,7 +146,7 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
 
                     @Override
                     public void onFailure(Throwable failure) {
-                        onError(member.nodeId(), Status.fromThrowable(failure));
+                        onError(member.nodeId());
                     }
                 },
                 MoreExecutors.directExecutor());
@@ -158,7 +154,6 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
 
     private synchronized void onResponse(String managerId, ReadClockResponse response, long sentNanos) {
         calling.remove(managerId);
-        withoutVote.remove(managerId);
         long roundTrip = environment.ticker().nanoTime() - sentNanos;
         if (roundTrip > CALL_TIMEOUT.toNanos()) {
             // This process was stalled, so the age of the response is unknown.
@@ -174,12 +169,8 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
         skewAtLastReading = currentSkew();
     }
 
-    private synchronized void onError(String managerId, Status status) {
+    private synchronized void onError(String managerId) {
         calling.remove(managerId);
-        if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-            readings.remove(managerId);
-            withoutVote.add(managerId);
-        }
     }
 
     @Override
@@ -255,7 +246,7 @@ public final class ClusterClock extends ManagerClocksGrpc.ManagerClocksImplBase
                 times.add(reading.at(nanos));
             }
         }
-        int electorate = 1 + otherVoters.size() - withoutVote.size();
+        int electorate = 1 + otherVoters.size();
         if (!voter || times.size() <= electorate / 2) {
             return null;
         }

@@ -223,7 +223,7 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
             try {
                 mine = turn.read();
             } catch (StatusException e) {
-                // Without a leader, or with one of an older release, pulls are not coordinated.
+                // Without a leader, pulls are not coordinated.
                 LOG.debug("blob relay: pull coordination is unavailable: {}", e.getMessage());
                 mine = null;
             }

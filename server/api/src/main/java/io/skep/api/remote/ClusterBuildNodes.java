@@ -116,9 +116,7 @@ public final class ClusterBuildNodes implements BuildNodes {
                 NodeAnswer first = messages.read();
                 if (first == null || first.getStatus() != 101) {
                     throw new IOException(
-                            first == null || first.getStatus() == 404
-                                    ? "its Skep version does not support remote builds"
-                                    : "it has no container engine");
+                            first == null ? "it has closed the connection" : "it has no container engine");
                 }
                 begun = true;
                 return new NodeConnection(messages);

@@ -111,7 +111,7 @@ public final class ImageUpdateEndpoints {
                 .map(name -> ObjectLookup.find(state, Kind.SERVICE, name).getId())
                 .distinct()
                 .toList();
-        // Without a policy, the command would only raise the cluster's feature level.
+        // Without a policy, the command would change nothing.
         if (!ids.isEmpty() || unfiltered.cluster().localState().imageWatches().size() > 0) {
             clusterProvider.execute(command -> command.getUpdateImageWatchesBuilder()
                     .getRequestCheckBuilder()

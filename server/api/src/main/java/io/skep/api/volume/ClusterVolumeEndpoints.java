@@ -229,7 +229,7 @@ public final class ClusterVolumeEndpoints {
                 throw new ApiException(
                         404,
                         "node " + DisplayFormat.name(node) + " does not report the path " + volume.getHostPath()
-                                + "; copy it there, and check that the node runs the current Skep");
+                                + "; copy it there, and check that the node runs Skep");
             }
         } else if (!standby && inventory.lacks(name) && (volume == null || !Replicas.isHolder(volume, node.getId()))) {
             throw new ApiException(404, "node " + DisplayFormat.name(node) + " has no volume " + name);

@@ -151,7 +151,7 @@ public final class AppSaver {
     private void saveFiles(AppBackup.Builder app, ProjectDirectory directory) throws IOException, InterruptedException {
         String node = "node " + DisplayFormat.name(directory.node());
         if (!ImageSurvey.canAnswer(directory.node())) {
-            throw new IOException(node + (Nodes.isReady(directory.node()) ? " needs Skep 0.6.0" : " is not ready"));
+            throw new IOException(node + (Nodes.isReady(directory.node()) ? " runs Docker Engine" : " is not ready"));
         }
         SavedPaths saved = nodes.savePaths(directory.node(), directory.selection());
         if (saved.getAbsentList().containsAll(directory.selection().paths())) {

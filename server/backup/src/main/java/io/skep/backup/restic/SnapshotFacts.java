@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a volume's snapshot holds, and what wrote it. These facts are tags, so they outlast the cluster state.
  *
- * @param size null if it is unknown, as before Skep 0.5
+ * @param size null if it is unknown, as in the snapshots of early releases
  * @param suspicion completes "the backup"; empty for a sound one
  * @param kept the short IDs of the sound snapshots that retention keeps until the owner accepts a loss, oldest first;
  *     for the cluster state, the digests of the images that it needs

@@ -95,7 +95,7 @@ public final class ProjectRunner {
                     node == null
                             ? "its node has been removed"
                             : "node " + DisplayFormat.name(node)
-                                    + (Nodes.isReady(node) ? " needs Skep 0.6.0" : " is not ready"));
+                                    + (Nodes.isReady(node) ? " runs Docker Engine" : " is not ready"));
         }
         return node;
     }

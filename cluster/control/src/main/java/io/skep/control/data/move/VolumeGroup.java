@@ -119,10 +119,6 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
                 .orElseGet(() -> obstacle(state));
     }
 
-    private boolean hasHostPath() {
-        return volumes.stream().anyMatch(volume -> !volume.getHostPath().isEmpty());
-    }
-
     /** Returns why a node cannot take the volumes and their tasks, or null. */
     @Nullable
     public String rejection(ClusterState state, Node target, MoveTargetCheck check) {
@@ -137,8 +133,8 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         }
         for (VolumeRecord volume : volumes) {
             if (Replicas.isReplicated(volume)) {
-                String older = Replicas.unsupported(target);
-                String problem = older == null ? ReplicaObstacles.occupied(volume, target) : "it " + older;
+                String unfit = Replicas.unsupported(target);
+                String problem = unfit == null ? ReplicaObstacles.occupied(volume, target) : "it " + unfit;
                 if (problem != null) {
                     return problem;
                 }

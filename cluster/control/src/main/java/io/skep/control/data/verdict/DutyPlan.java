@@ -6,6 +6,7 @@ import io.skep.control.data.mount.MountData;
 import io.skep.control.data.volume.DataArchitecture;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.Constraints;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.StandbyDuties;
@@ -123,7 +124,7 @@ final class DutyPlan {
 
     private static boolean isAllowed(Task task, Node node) {
         Placement placement = task.getSpec().getPlacement();
-        return StandbyDuties.areCheckedBy(node)
+        return NodeCapabilities.isSkep(node)
                 && Constraints.match(Constraints.of(placement), node)
                 && PlatformMatcher.match(
                         placement.getPlatformsList(), node.getDescription().getPlatform());
@@ -132,7 +133,7 @@ final class DutyPlan {
     /** Returns the best node that fits, after the better ones that have a problem and keep trying. */
     private List<Node> spares(ClusterApp app, Service service, Task next, List<Node> hosts, List<Node> standbys) {
         List<Node> ranked = state.nodes().values().stream()
-                .filter(node -> StandbyDuties.areCheckedBy(node) && !isAmong(node, hosts))
+                .filter(node -> NodeCapabilities.isSkep(node) && !isAmong(node, hosts))
                 .sorted(Comparator.comparing((Node node) -> !isAmong(node, standbys))
                         .thenComparing(node -> !StandbyDuties.isConfirmed(node, service))
                         .thenComparing(node -> StandbyDuties.duty(node, service.getId()) == null)
@@ -189,7 +190,7 @@ final class DutyPlan {
     }
 
     private void put(Node node, Service service, StandbyDuty.Builder duty) {
-        if (StandbyDuties.areCheckedBy(node)) {
+        if (NodeCapabilities.isSkep(node)) {
             byNode.computeIfAbsent(node.getId(), _ -> new TreeMap<>())
                     .put(
                             service.getId(),

@@ -12,6 +12,7 @@ import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.ImageCopies;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.StandbyDuties;
@@ -407,7 +408,7 @@ final class LossTrial {
         }
         String name = DisplayFormat.name(target);
         StandbyCheck check = StandbyDuties.check(target, service);
-        if (!StandbyDuties.areCheckedBy(target)) {
+        if (!NodeCapabilities.isSkep(target)) {
             return name + " cannot confirm that it could start it; that needs Skep";
         } else if (check == null) {
             return name + " has not confirmed that it could start it";

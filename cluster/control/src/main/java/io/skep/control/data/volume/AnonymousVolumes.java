@@ -12,13 +12,11 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Mount;
-import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeRecord;
 import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Names the anonymous volumes of services with the label {@link SkepLabel#VOLUMES}, so that they outlive a task.
@@ -60,11 +58,6 @@ public final class AnonymousVolumes {
         return named.build();
     }
 
-    /** Returns whether a node can turn an anonymous volume into a named one. */
-    static boolean canTakeOver(@Nullable Node node) {
-        return node != null && NodeCapabilities.isSkep(node);
-    }
-
     /**
      * Writes the record of a slot's volume. Its data is that of the slot's latest task.
      *
@@ -80,8 +73,8 @@ public final class AnonymousVolumes {
                         .thenComparing(TaskStates::createdAt)
                         .thenComparing(Task::getId))
                 .orElse(null);
-        if (latest == null || !canTakeOver(state.nodes().get(latest.getNodeId())) || lacks(latest, mount)) {
-            // The node may be upgraded, or report the volume, before the task is replaced.
+        if (latest == null || !NodeCapabilities.isSkep(state.nodes().get(latest.getNodeId())) || lacks(latest, mount)) {
+            // The node may change to Skep, or report the volume, before the task is replaced.
             if (latest == null || needed) {
                 transaction.put(Kind.VOLUME, volume.build());
             }

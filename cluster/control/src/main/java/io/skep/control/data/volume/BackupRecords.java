@@ -104,7 +104,7 @@ public final class BackupRecords {
                 : List.of();
     }
 
-    /** Returns the verdict on the latest backup. It is empty if an older node or leader made that. */
+    /** Returns the verdict on the latest backup. It is empty if that backup was not judged. */
     public static BackupVerdict verdict(VolumeRecord volume) {
         BackupVerdict verdict = volume.getBackupReview().getVerdict();
         return volume.hasLastBackup()

@@ -9,7 +9,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.util.Comparator;
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a second writer of a pinned volume pending where the volume allows only one. Skep nodes recognize a database by
- * its files. For Docker Engines and older nodes, which do not, the names of the images have to do.
+ * its files. For Docker Engines, which do not, the names of the images have to do.
  */
 final class SingleWriterRule {
 
@@ -88,7 +87,6 @@ final class SingleWriterRule {
     }
 
     private static boolean checksFiles(ClusterState state, Task task) {
-        Node node = state.nodes().get(task.getNodeId());
-        return node != null && NodeCapabilities.isSkep(node);
+        return NodeCapabilities.isSkep(state.nodes().get(task.getNodeId()));
     }
 }

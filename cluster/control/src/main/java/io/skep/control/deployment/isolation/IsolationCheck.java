@@ -89,7 +89,7 @@ public final class IsolationCheck {
 
     private void checkNodes(ServiceSpec spec, List<Node> eligible) {
         List<String> unsupported = eligible.stream()
-                .filter(node -> !StackIsolation.isSupportedBy(node))
+                .filter(node -> !NodeCapabilities.isSkep(node))
                 .map(node -> node.getDescription().getHostname())
                 .sorted()
                 .toList();

@@ -1,6 +1,5 @@
 package io.skep.control.deployment.isolation;
 
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -8,7 +7,6 @@ import io.skep.store.Commit;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.wire.NetworkAttachment;
-import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
@@ -90,10 +88,6 @@ public final class StackIsolation {
 
     public static boolean isRequired(ClusterState state, Task task) {
         return state.stackUpdates().size() > 0 && StackUpdates.isolates(state, stackOf(task));
-    }
-
-    public static boolean isSupportedBy(@Nullable Node node) {
-        return node != null && NodeCapabilities.isSkep(node);
     }
 
     /** Returns whether the proxy holds the requests that a service does not accept. This precedes its isolation. */

@@ -7,6 +7,7 @@ import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.DeploymentPolicies;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.StackUpdates;
@@ -48,10 +49,7 @@ final class ImagePulls {
         this.update = update;
     }
 
-    /**
-     * Returns the pulls of a plain deployment. There are none while an older manager may become the leader, because it
-     * would go on as with a safe update.
-     */
+    /** Returns the pulls of a plain deployment. */
     static List<NodeWork> ofPlain(ClusterState before, ClusterState after, StackUpdate update) {
         // Even if no task would stop, or none would start.
         boolean always = DeploymentPolicies.of(update).getPullsFirst();
@@ -157,7 +155,7 @@ final class ImagePulls {
                 .toList();
         List<String> owners = pinned.isEmpty() ? nodesWithData(service) : pinned;
         return before.nodes().values().stream()
-                .filter(node -> UpdatePlan.canTakePart(node)
+                .filter(node -> NodeCapabilities.isSkep(node)
                         && Nodes.isAvailable(node)
                         && Constraints.match(constraints, node)
                         && PlatformMatcher.match(

@@ -10,7 +10,6 @@ import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.deployment.isolation.IsolationCheck;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -123,10 +122,6 @@ final class UpdatePlan {
                 && (current == null
                         || !current.getSpec().getTask().equals(service.getSpec().getTask())
                         || !current.getJobStatus().equals(service.getJobStatus()));
-    }
-
-    static boolean canTakePart(Node node) {
-        return NodeCapabilities.isSkep(node);
     }
 
     boolean protectsData() {

@@ -211,7 +211,7 @@ final class WritableData {
             return "is also used outside the stack; put its services in one stack";
         } else if (NodeCapabilities.isWindows(owner)) {
             return "is on a Windows node; move its service to a stack without safe updates";
-        } else if (owner != null && !UpdatePlan.canTakePart(owner)) {
+        } else if (owner != null && !NodeCapabilities.isSkep(owner)) {
             return "is on node " + DisplayFormat.name(owner)
                     + ", which runs Docker Engine; move the service to a Skep node";
         }

@@ -48,7 +48,7 @@ public final class AliasUpdater implements Loop {
         Event<Node> node = event.as(Kind.NODE);
         if (node != null) {
             dirtyNodes.add(node.id());
-            if (!appliesChanges(node.before()) && appliesChanges(node.after())) {
+            if (!NodeCapabilities.isSkep(node.before()) && NodeCapabilities.isSkep(node.after())) {
                 mark(state.tasksOfNode(node.id()));
             }
         }
@@ -56,10 +56,6 @@ public final class AliasUpdater implements Loop {
 
     private static String label(@Nullable Service service) {
         return service == null ? "" : ServiceAliases.label(service.getSpec());
-    }
-
-    private static boolean appliesChanges(@Nullable Node node) {
-        return node != null && NodeCapabilities.isSkep(node);
     }
 
     private void mark(Collection<Task> tasks) {
@@ -96,7 +92,8 @@ public final class AliasUpdater implements Loop {
             return missing.remove(id);
         }
         Task wanted = ServiceAliases.applyTo(task, state.services().get(task.getServiceId()));
-        if (!task.getNodeId().isEmpty() && !appliesChanges(state.nodes().get(task.getNodeId()))) {
+        if (!task.getNodeId().isEmpty()
+                && !NodeCapabilities.isSkep(state.nodes().get(task.getNodeId()))) {
             return missing.put(task, wanted);
         }
         if (!wanted.equals(task)) {
@@ -107,7 +104,7 @@ public final class AliasUpdater implements Loop {
 
     private void updateNode(Transaction transaction, String id) {
         Node node = transaction.state().nodes().get(id);
-        if (node == null || !appliesChanges(node)) {
+        if (node == null || !NodeCapabilities.isSkep(node)) {
             return;
         }
         List<NetworkAttachment> attachments =

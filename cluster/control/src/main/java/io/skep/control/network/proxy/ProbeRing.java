@@ -42,7 +42,6 @@ public record ProbeRing(List<Node> nodes) {
                 .toList());
     }
 
-    /** An older proxy would take probes for clients' requests. */
     private static boolean isMember(Node node) {
         return Nodes.isReady(node) && !node.getStatus().getAddr().isEmpty() && NodeCapabilities.runsProxy(node);
     }

@@ -44,7 +44,7 @@ public final class OneOffSupervisor implements Loop {
         if (service == null) {
             return "its service was removed";
         }
-        // Updates wait for a command that has a node. This one had none yet, or the leader was of an older release.
+        // Updates wait for a command that has a node. This one had none yet.
         if (StackUpdates.activeSafe(state, service) != null) {
             return "a safe update of its stack has begun";
         }

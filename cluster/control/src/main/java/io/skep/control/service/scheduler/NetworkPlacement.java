@@ -10,6 +10,7 @@ import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.deployment.isolation.StackIsolation;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
@@ -81,7 +82,7 @@ final class NetworkPlacement {
 
     private boolean lacksIsolation(String nodeId) {
         return StackIsolation.isRequired(state, task)
-                && !StackIsolation.isSupportedBy(state.nodes().get(nodeId));
+                && !NodeCapabilities.isSkep(state.nodes().get(nodeId));
     }
 
     private @Nullable VolumeObstacle providerObstacle() {

@@ -134,7 +134,7 @@ public record NodeRequirement(
         return !windowsLimits.isEmpty() && NodeCapabilities.isWindows(node);
     }
 
-    /** Returns a feature that the node is too old for, or null. */
+    /** Returns a feature that the node's Docker Engine lacks, or null. */
     @Nullable
     public TaskFeature missingFeature(Node node) {
         for (TaskFeature feature : features) {

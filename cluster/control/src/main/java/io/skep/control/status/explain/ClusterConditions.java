@@ -59,7 +59,7 @@ public final class ClusterConditions {
     public static List<NodeConditionReport> of(ClusterState visible, Node node) {
         List<NodeConditionReport> conditions =
                 new ArrayList<>(node.getDescription().getConditionsList());
-        boolean reports = node.getDescription().getFeatureLevel() != 0;
+        boolean reports = NodeCapabilities.isSkep(node);
         for (NetworkAttachment attachment : reports ? List.<NetworkAttachment>of() : node.getAttachmentsList()) {
             Network network = attachment.getNetwork();
             conditions.addAll(collisions(network, HostSubnets.of(node)));

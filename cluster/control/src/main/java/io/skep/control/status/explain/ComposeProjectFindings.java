@@ -44,8 +44,7 @@ public final class ComposeProjectFindings {
                             "on that node, remove Compose's containers",
                             "docker compose -p " + ShellWords.quote(project) + " down")));
         }
-        boolean reports = node.getDescription().hasProjects();
-        if (reports && ProjectPolicy.of(state, node) != ProjectPolicy.QUIET) {
+        if (ProjectPolicy.of(state, node) != ProjectPolicy.QUIET) {
             return Optional.empty();
         }
         return Optional.of(new Finding(
@@ -53,9 +52,7 @@ public final class ComposeProjectFindings {
                         Finding.Severity.NOTICE,
                         FindingSubjects.of(node),
                         "Docker Compose runs project " + project + ", whose faults cause no alarm",
-                        reports
-                                ? new Hint("watch that node's projects", ProjectPolicy.WATCHED.command(node))
-                                : new Hint("upgrade Skep on that node", ""))
+                        new Hint("watch that node's projects", ProjectPolicy.WATCHED.command(node)))
                 .silent());
     }
 }

@@ -564,8 +564,7 @@ final class TaskExplainer {
     }
 
     private boolean reportsOomKills(Task task) {
-        Node node = state.nodes().get(task.getNodeId());
-        return node != null && NodeCapabilities.isSkep(node);
+        return NodeCapabilities.isSkep(state.nodes().get(task.getNodeId()));
     }
 
     private static boolean isForOtherPlatform(Task task) {

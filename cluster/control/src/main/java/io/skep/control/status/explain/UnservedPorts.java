@@ -33,7 +33,7 @@ import java.util.Set;
  */
 public final class UnservedPorts {
     private static final String FIX = "correct the address of the port (label io.skep.ports), or add the address to a"
-            + " node that runs the current version of Skep; the port then opens automatically";
+            + " Skep node; the port then opens automatically";
 
     private UnservedPorts() {}
 

@@ -38,7 +38,7 @@ class CliReferenceTest {
             |---|---|
             | `skep config explain` | `skep daemon config` |
             | `skep rebalance` | `skep node rebalance` |
-            | `skep job ls --json`, `skep volume ls --json` | `--format json` |
+            | `skep job ls --json` | `--format json` |
 
             `CliReferenceTest` generates this page from the commands' help texts.
             """;

@@ -62,7 +62,6 @@ class JsonOutputTest {
                 assertThat(CliRun.of(host + command).code()).as(command).isZero();
             }
             assertThat(CliRun.of(host + "job ls --json").out()).isEqualTo(problems);
-            assertThat(CliRun.of(host + "volume ls --json").out()).isEqualTo(problems);
         }
     }
 

@@ -35,7 +35,7 @@ final class UserStop {
     private final ReentrantLock lock = new ReentrantLock();
 
     private volatile UserStopPolicy policy;
-    private volatile boolean waiting;
+    private boolean waiting;
     private volatile boolean ended;
 
     UserStop(UserStopPolicy policy, TaskTrees trees, Starter starter) {
@@ -44,11 +44,8 @@ final class UserStop {
         this.starter = starter;
     }
 
-    /** An older manager sends no policy, which must not end a stop that has begun. */
     void setPolicy(UserStopPolicy next) {
-        if (!waiting || next != UserStopPolicy.USER_STOP_ENDS_TASK) {
-            policy = next;
-        }
+        policy = next;
     }
 
     void link(Container container) {

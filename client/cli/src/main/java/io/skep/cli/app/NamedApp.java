@@ -24,7 +24,7 @@ public sealed interface NamedApp {
 
     /** A name without a node means the stack, if a project has that name too. */
     static Optional<NamedApp> lookUp(ApiClient api, String name) throws IOException {
-        for (AppSummary app : api.findOrEmpty(AppRoutes.LIST.at())) {
+        for (AppSummary app : api.call(AppRoutes.LIST.at())) {
             if (app.name().equals(name)) {
                 return Optional.of(new OfServices(app));
             }
@@ -33,7 +33,7 @@ public sealed interface NamedApp {
     }
 
     static Optional<ProjectSummary> project(ApiClient api, String name) throws IOException {
-        List<ProjectSummary> found = api.findOrEmpty(AppRoutes.PROJECTS.at()).stream()
+        List<ProjectSummary> found = api.call(AppRoutes.PROJECTS.at()).stream()
                 .filter(project -> List.of(
                                 project.name(), project.qualifiedName(), project.nodeId() + "/" + project.name())
                         .contains(name))

@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
 record AppKey(String key, @Nullable ProjectSummary project) {
     /** A name without a node means the stack, if there is one, and then the protected project. */
     static AppKey find(ApiClient api, String given) throws IOException {
-        if (api.findOrEmpty(AppRoutes.LIST.at()).stream()
-                .anyMatch(app -> app.name().equals(given))) {
+        if (api.call(AppRoutes.LIST.at()).stream().anyMatch(app -> app.name().equals(given))) {
             return new AppKey(given, null);
         }
         String name = given.substring(given.lastIndexOf('/') + 1);

@@ -322,7 +322,7 @@ final class AppProtectCommand implements Callable<Integer>, MayLoseData {
     private void syncSharedState(ProtectionDetails state) throws IOException {
         try {
             if (state.needsQuorumNode()) {
-                var _ = api().find(TakeoverRoutes.SYNC.at());
+                var _ = api().call(TakeoverRoutes.SYNC.at());
             }
         } catch (ApiStatusException e) {
             throw new IOException(

@@ -109,10 +109,7 @@ final class StateSharingOptions {
 
     private static void advise(CommandContext terminal, ApiClient api, ProtectionDetails protection)
             throws IOException {
-        StateSharing sharing = api.find(TakeoverRoutes.SHARING.at());
-        if (sharing == null) {
-            return;
-        }
+        StateSharing sharing = api.call(TakeoverRoutes.SHARING.at());
         for (JsonView node : api.list("/nodes")) {
             String name = node.text("Description", "Hostname");
             if (node.text("Spec", "Role").equals("worker")

@@ -79,9 +79,8 @@ final class VolumeInspectCommand implements Callable<Integer> {
         if (format.contains("Mountpoint")) {
             // A script would go on with an empty path.
             if (volume.text("Mountpoint").isEmpty()) {
-                throw new IOException(
-                        "the mount point of volume " + volume.text("Name")
-                                + " is unknown: it needs one copy, on a running node with Skep 0.5.0 or later; see \"skep volume ls\"");
+                throw new IOException("the mount point of volume " + volume.text("Name")
+                        + " is unknown: it needs one copy, on a running Skep node; see \"skep volume ls\"");
             } else if (!List.of("", HostIdentity.hostname()).contains(volume.text("Node"))) {
                 terminal.err().println("WARNING: this is a path on node " + volume.text("Node"));
             }

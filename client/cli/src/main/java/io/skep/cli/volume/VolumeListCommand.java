@@ -67,9 +67,6 @@ final class VolumeListCommand implements Callable<Integer> {
     @Option(names = "--no-size", description = "Do not measure sizes, which reads every directory of every volume")
     private boolean noSize;
 
-    @Option(names = "--json", hidden = true, description = "Former spelling of --format json")
-    private boolean json;
-
     VolumeListCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -86,7 +83,7 @@ final class VolumeListCommand implements Callable<Integer> {
                         .filter(wanted)
                         .map(JsonView::fields)
                         .toList());
-        if (json || format.isJson()) {
+        if (format.isJson()) {
             terminal.printJson(new JsonView(filtered));
             return CommandLine.ExitCode.OK;
         }

@@ -187,7 +187,7 @@ final class VolumeRestoreCommand implements Callable<Integer>, MayLoseData {
             terminal.err().flush();
             return warnings;
         } catch (IOException _) {
-            // Skep 0.2 has no preview, and the restore itself reports any other cause.
+            // The restore itself reports the cause.
             return List.of();
         }
     }

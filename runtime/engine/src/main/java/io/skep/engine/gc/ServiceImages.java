@@ -22,7 +22,7 @@ public record ServiceImages(List<String> needed, Map<String, String> registryAut
     /** The swarm's managers cannot tell which images are needed. */
     public static final class UnsupportedQueryException extends IOException {
         public UnsupportedQueryException(Throwable cause) {
-            super("the manager runs Docker Engine or an earlier release of Skep", cause);
+            super("the manager runs Docker Engine", cause);
         }
     }
 

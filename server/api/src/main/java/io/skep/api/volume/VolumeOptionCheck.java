@@ -59,8 +59,7 @@ final class VolumeOptionCheck {
                 .values()) {
             volumes.forEach((name, wanted) -> {
                 LocalVolume volume = node.volumes().get(name);
-                // Nodes before 0.5 report no driver.
-                if (volume != null && !volume.getDriver().isEmpty() && follows(volume, wanted)) {
+                if (volume != null && follows(volume, wanted)) {
                     List<String> keys = differences(wanted.mount(), volume.getDriver(), volume.getOptionsMap());
                     if (!keys.isEmpty()) {
                         rejections.add(new Rejection(

@@ -88,7 +88,7 @@ public final class ClusterImagePeers implements ImagePeers {
                 }
             } catch (StatusException e) {
                 switch (e.getStatus().getCode()) {
-                    // Docker managers and older Skep managers lack this RPC; others may deny this node access.
+                    // Docker managers lack this RPC; others may deny this node access.
                     case UNIMPLEMENTED, PERMISSION_DENIED, UNAVAILABLE -> disable(e);
                     default ->
                         LOG.debug(

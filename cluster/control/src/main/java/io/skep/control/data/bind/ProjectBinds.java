@@ -27,9 +27,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects the relative binds that a stack uses in place from the docker CLI and older clients. On the project's node
- * they send the same binds without the labels, which are added again. Elsewhere they would replace the data with their
- * own files, and are rejected.
+ * Protects the relative binds that a stack uses in place from the docker CLI. On the project's node it sends the same
+ * binds without the labels, which are added again. Elsewhere it would replace the data with its own files, and is
+ * rejected.
  */
 public final class ProjectBinds {
     private ProjectBinds() {}
@@ -81,7 +81,7 @@ public final class ProjectBinds {
                                     + given.getAnnotations().getName() + " has its data in "
                                     + used.mount().getSource() + " on node "
                                     + VolumeRecords.nodeName(state, used.nodeId())
-                                    + ", and this client would start it without that; deploy with Skep 0.5.0 or later");
+                                    + ", and this client would start it without that; deploy with the skep command");
                 }
             }
         }
@@ -109,7 +109,7 @@ public final class ProjectBinds {
                             CommandException.Code.FAILED_PRECONDITION,
                             mount.getTarget() + " of service " + name + " has its data in the volume "
                                     + volume.getName()
-                                    + ", and this client would replace that with its own files; deploy with Skep 0.5.0 or later");
+                                    + ", and this client would replace that with its own files; deploy with the skep command");
                 }
             }
         }
@@ -175,7 +175,7 @@ public final class ProjectBinds {
         }
     }
 
-    /** An older Skep ships the relative path, and the docker CLI resolves it in its own directory. */
+    /** Such a mount has shipped files, or a path that the docker CLI has resolved in its own directory. */
     private static boolean isOfOtherComputer(Used used, Mount mount, ServiceSpec given) {
         String ending = MountLabels.normalized(
                 MountLabels.relative(used.directory(), used.mount().getSource()));

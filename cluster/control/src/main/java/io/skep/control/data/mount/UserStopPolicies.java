@@ -66,7 +66,7 @@ public final class UserStopPolicies {
                         && !data.isDisposable(service.getSpec().getAnnotations()));
     }
 
-    /** Skep 0.5.0 set no label, but has left other signs. */
+    /** A service that Skep 0.5.0 has stored lacks the label, but has other signs. */
     private static boolean isFromCompose(ClusterState state, Service service) {
         Annotations labels = service.getSpec().getAnnotations();
         return labels.containsLabels(SkepLabel.COMPOSE_RESTART.key())

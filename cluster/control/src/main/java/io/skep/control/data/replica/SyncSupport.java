@@ -11,7 +11,7 @@ public final class SyncSupport {
 
     private SyncSupport() {}
 
-    /** Returns whether the node has tried DRBD. Releases before 0.5.0 do not. */
+    /** Returns whether the node has tried DRBD. */
     public static boolean isTried(Node node) {
         return node.getDescription().hasReplication();
     }

@@ -51,8 +51,7 @@ final class ClusterTestCommand implements Callable<Integer> {
             description =
                     "Also move the leader, the floating address and a replicated test volume. Restarts skepd on up"
                             + " to two managers, which breaks their builds and open connections to the floating address."
-                            + " Skips the restarts during a backup, restore, volume move or deployment. The volume"
-                            + " uses feature level 6, which prevents a downgrade to 0.3.0")
+                            + " Skips the restarts during a backup, restore, volume move or deployment")
     private boolean failover;
 
     @Option(

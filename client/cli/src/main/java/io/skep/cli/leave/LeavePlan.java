@@ -197,9 +197,6 @@ final class LeavePlan {
     }
 
     private void planRequirements() throws IOException {
-        if (!manager.features().allDeployments()) {
-            findings.block("this needs Skep 0.5.0 on all managers; upgrade them with skep cluster apply");
-        }
         ClusterNode node = ClusterNode.of(cluster.node(nodeId));
         if (!leaving.isEmpty() && !(node.ready() && node.active())) {
             findings.block("the node must be ready and active to receive data and images; run: skep node activate "

@@ -88,7 +88,7 @@ record ProjectConversionPlan(
     /** A stack has only the labels of its file. */
     private static List<Finding> storedNames(ConvertedProject project, ProjectConversion.Site site) throws IOException {
         List<Finding> findings = new ArrayList<>();
-        List<ProjectSummary.Member> members = site.manager().findOrEmpty(AppRoutes.PROJECTS.at()).stream()
+        List<ProjectSummary.Member> members = site.manager().call(AppRoutes.PROJECTS.at()).stream()
                 .flatMap(summary -> summary.containers().stream())
                 .toList();
         for (JsonView container : project.containers()) {

@@ -5,7 +5,6 @@ import io.skep.apitypes.DryRunQuery;
 import io.skep.apitypes.None;
 import io.skep.apitypes.PutResult;
 import io.skep.apitypes.RouteCall;
-import io.skep.apitypes.follow.FollowRequest;
 import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.follow.FollowedStackDetails;
 import io.skep.apitypes.notification.ChannelSummary;
@@ -16,14 +15,12 @@ import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.apitypes.update.ImageUpdateRoutes;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
-import io.skep.http.ManagerFeatures;
 import io.skep.provision.inventory.ApiSettings;
 import io.skep.provision.inventory.AutomationSections;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import io.skep.provision.plan.HostPlan;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -37,7 +34,6 @@ import org.jspecify.annotations.Nullable;
  * a dry run.
  */
 public final class AutomationSetup {
-    private static final int FEATURE_LEVEL = 5;
 
     private static final int REGISTRY_PORT = 5000;
 
@@ -49,7 +45,7 @@ public final class AutomationSetup {
     private final List<String> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
-    /** @param api null if there is no cluster yet, or its managers are too old */
+    /** @param api null if there is no cluster yet */
     private AutomationSetup(@Nullable ApiClient api, boolean prune) {
         this.api = api;
         this.prune = prune;
@@ -68,7 +64,7 @@ public final class AutomationSetup {
                         && plan.hosts().stream().anyMatch(host -> host.facts().isMember()))) {
             return plan;
         }
-        AutomationSetup setup = new AutomationSetup(manager != null && isSupported(manager) ? manager : null, prune);
+        AutomationSetup setup = new AutomationSetup(manager, prune);
         setup.problems.addAll(plan.problems());
         setup.warnings.addAll(plan.warnings());
         setup.compare(wanted);
@@ -93,22 +89,8 @@ public final class AutomationSetup {
                 plan.contexts());
     }
 
-    public static void apply(
-            AutomationSections wanted, ApiClient manager, boolean prune, ProvisionProgress progress, Duration timeout)
+    public static void apply(AutomationSections wanted, ApiClient manager, boolean prune, ProvisionProgress progress)
             throws IOException {
-        // A node reports its new feature level a moment after its restart.
-        HostTasks.await(
-                timeout,
-                () -> isSupported(manager)
-                        ? ""
-                        : "a manager is too old for registry, notifications, updates and stacks; upgrade it with a newer package");
-        if (namesComposeFiles(wanted)) {
-            HostTasks.await(
-                    timeout,
-                    () -> ignoresComposeFiles(manager)
-                            ? "a manager is too old for compose-files; upgrade it with a newer package"
-                            : "");
-        }
         AutomationSetup setup = new AutomationSetup(manager, prune);
         setup.compare(wanted);
         if (!setup.problems.isEmpty()) {
@@ -124,25 +106,6 @@ public final class AutomationSetup {
         if (wanted.followsStacks()) {
             progress.note("The cluster deploys its stacks in the background; see \"skep stack following\".");
         }
-    }
-
-    private static boolean isSupported(ApiClient manager) throws IOException {
-        return ManagerFeatures.level(manager) >= FEATURE_LEVEL;
-    }
-
-    private static boolean namesComposeFiles(AutomationSections wanted) throws IOException {
-        if (wanted.stacks() != null) {
-            for (ApiSettings<FollowRequest> stack : wanted.stacks().values()) {
-                if (!stack.request().composeFiles().isEmpty()) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
-
-    private static boolean ignoresComposeFiles(ApiClient manager) throws IOException {
-        return ManagerFeatures.level(manager) < FollowRequest.COMPOSE_FILES_LEVEL;
     }
 
     /** Stacks come last, so that their first deployment finds the registry, and can report a failure. */
@@ -232,12 +195,7 @@ public final class AutomationSetup {
             PutResult.Change change = api == null
                     ? PutResult.Change.CREATED
                     : api.call(request.withQuery(new DryRunQuery(true))).change();
-            // A manager finds no difference in a field that it ignores.
-            boolean ignored = api != null
-                    && request.body() instanceof FollowRequest stack
-                    && !stack.composeFiles().isEmpty()
-                    && ignoresComposeFiles(api);
-            if (change != PutResult.Change.UNCHANGED || ignored) {
+            if (change != PutResult.Change.UNCHANGED) {
                 changes.add(new Change((change == PutResult.Change.CREATED ? "add " : "change ") + subject, request));
             }
         } catch (ApiStatusException e) {

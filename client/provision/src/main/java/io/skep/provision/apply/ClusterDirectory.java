@@ -9,9 +9,7 @@ import io.skep.certs.PrivateFiles;
 import io.skep.common.text.TextDecoder;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
-import io.skep.http.ApiStatusException;
 import io.skep.provision.host.SkepHost;
-import io.skep.provision.plan.HostPlan;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -50,8 +48,7 @@ public record ClusterDirectory(Path path) {
     public void remember(ApiClient manager) throws IOException {
         Files.writeString(path.resolve(CLUSTER_ID), manager.get("/swarm").text("ID"));
         Files.writeString(
-                path.resolve(REPOSITORY),
-                manager.findOrEmpty(BackupRoutes.STATUS.at()).location());
+                path.resolve(REPOSITORY), manager.call(BackupRoutes.STATUS.at()).location());
     }
 
     /** Returns the recorded ID of the cluster, or an empty string. */
@@ -99,27 +96,17 @@ public record ClusterDirectory(Path path) {
     }
 
     /** Writes an encrypted backup of the cluster state from a manager, and returns its file. */
-    Path backUp(SkepHost manager, HostPlan plan, Instant now) throws IOException {
+    Path backUp(SkepHost manager, Instant now) throws IOException {
         Path keyFile = secret(BACKUP_KEY, AgePrivateKey.generate().fileText());
         AgePrivateKey key = AgePrivateKey.parseFile(TextDecoder.read(keyFile)).getFirst();
         String name = "before-upgrade-"
                 + now.truncatedTo(ChronoUnit.SECONDS).toString().replaceAll("[-:]", "");
-        byte[] encrypted;
-        try {
-            encrypted = manager.api()
-                    .download(ApiRequest.of(StateBackupRoutes.CREATE
-                            .at()
-                            .withBody(new StateBackupRequest(
-                                    List.of(key.publicKey().text())))));
-            if (new AgeFile(encrypted).decrypt(List.of(key)) == null) {
-                throw new IOException("the manager encrypted the backup to another key");
-            }
-        } catch (ApiStatusException e) {
-            if (e.status() != 404) {
-                throw e;
-            }
-            encrypted = AgeFile.encrypt(manager.copyState(plan.facts()), List.of(key.publicKey()));
-            name += "-" + plan.facts().machine().safeName() + ".tar.gz";
+        byte[] encrypted = manager.api()
+                .download(ApiRequest.of(StateBackupRoutes.CREATE
+                        .at()
+                        .withBody(new StateBackupRequest(List.of(key.publicKey().text())))));
+        if (new AgeFile(encrypted).decrypt(List.of(key)) == null) {
+            throw new IOException("the manager encrypted the backup to another key");
         }
         PrivateFiles.createDirectory(path.resolve("backups"));
         Path file = path.resolve("backups").resolve(name + ".age");

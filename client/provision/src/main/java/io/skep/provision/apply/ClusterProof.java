@@ -93,7 +93,7 @@ public final class ClusterProof {
     public ProofReport test(Observation observed, String windowsImage, boolean failover) throws IOException {
         List<ProbeHost> all = readyHosts(observed);
         try {
-            ProxyDetails proxy = hosts.manager().api().findOrEmpty(HttpsProxyRoutes.STATUS.at());
+            ProxyDetails proxy = hosts.manager().api().call(HttpsProxyRoutes.STATUS.at());
             List<ProbeTask> tasks = start(all, windowsImage, spec -> {
                 spec.addVolume(Map.of(SkepLabel.VOLUME, "ephemeral"));
                 NodeProof.routeName(proxy, spec.name()).ifPresent(spec::addRoute);

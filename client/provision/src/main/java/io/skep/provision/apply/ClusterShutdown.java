@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * and the command's own host shut down. A battery may be running out, so a step that fails is only a warning.
  */
 public final class ClusterShutdown {
-    private static final int FEATURE_LEVEL = 7;
+
     private static final int PROBE_TIMEOUT_MILLIS = 2000;
 
     private record Member(InventoryHost host, LinuxHost linux, HostFacts facts, String bootId) {
@@ -117,9 +117,9 @@ public final class ClusterShutdown {
 
     /** Returns null if no leader can stop the tasks. */
     private @Nullable ShutdownLease lease(@Nullable ClusterFacts cluster, List<Member> members) throws IOException {
-        String unordered = ", so the hosts shut down together, and each stops its own containers";
         if (cluster == null) {
-            progress.note("warning: the cluster has no leader" + unordered);
+            progress.note(
+                    "warning: the cluster has no leader, so the hosts shut down together, and each stops its own containers");
             return null;
         }
         Map<String, String> bootIds = new HashMap<>();
@@ -132,12 +132,6 @@ public final class ClusterShutdown {
                 bootIds.put(node.id(), "");
                 stillOn.add(node.hostname());
             }
-        }
-        if (members.stream()
-                .anyMatch(member -> member.isManager()
-                        && !member.facts().daemon().installation().version().supportsFeatureLevel(FEATURE_LEVEL))) {
-            progress.note("warning: a manager runs an earlier release of Skep" + unordered);
-            return null;
         }
         return new ShutdownLease(hosts.manager(), bootIds);
     }

@@ -114,7 +114,7 @@ final class FailoverProof {
     }
 
     private void moveAddress() throws IOException {
-        AddressStatus status = manager().findOrEmpty(AddressRoutes.STATUS.at());
+        AddressStatus status = manager().call(AddressRoutes.STATUS.at());
         String address = status.address();
         if (address.isEmpty() || status.managers().size() < 3) {
             // With two, the restart would take the quorum with it.

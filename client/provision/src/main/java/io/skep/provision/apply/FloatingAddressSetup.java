@@ -4,7 +4,6 @@ import io.skep.apitypes.address.AddressRequest;
 import io.skep.apitypes.address.AddressRoutes;
 import io.skep.common.network.Subnet;
 import io.skep.http.ApiClient;
-import io.skep.http.ManagerFeatures;
 import io.skep.http.PendingSettings;
 import io.skep.provision.host.LinuxHost;
 import io.skep.provision.plan.ClusterPlan;
@@ -15,8 +14,6 @@ import java.util.List;
 
 /** Sets the floating address of a cluster file, and waits until a manager holds it. */
 final class FloatingAddressSetup {
-
-    private static final int FEATURE_LEVEL = 5;
 
     private final ApiClient manager;
     private final ProvisionProgress progress;
@@ -59,12 +56,6 @@ final class FloatingAddressSetup {
 
     void apply(String address) throws IOException {
         progress.status("cluster", "setting the floating address");
-        // A node reports its new feature level a moment after its restart.
-        HostTasks.await(
-                timeout,
-                () -> ManagerFeatures.level(manager) >= FEATURE_LEVEL
-                        ? ""
-                        : "a manager is too old for floating-address; upgrade it with a newer package");
         manager.call(AddressRoutes.SET.at().withBody(new AddressRequest(address)));
         PendingSettings.await(manager, "address")
                 .forEach(warning -> progress.note("warning: floating address: " + warning));

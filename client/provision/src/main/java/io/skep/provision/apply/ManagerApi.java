@@ -6,7 +6,6 @@ import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.apitypes.volume.VolumeDetails;
-import io.skep.apitypes.volume.VolumePolicyStatus;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
@@ -45,21 +44,21 @@ public record ManagerApi(ApiClient api) {
             }
         }
         List<VolumeDetails> volumes = volumes();
-        VolumePolicyStatus policy = api.find(VolumeRoutes.POLICY.at());
+
         return new ClusterFacts(
                 swarm.text("ID"),
                 swarm.text("TLSInfo", "TrustRoot"),
                 nodes,
                 networks,
-                api.findOrEmpty(AddressRoutes.STATUS.at()).address(),
-                policy == null ? "" : JsonEnums.name(policy.policy()),
+                api.call(AddressRoutes.STATUS.at()).address(),
+                JsonEnums.name(api.call(VolumeRoutes.POLICY.at()).policy()),
                 pinned(volumes),
                 volumes.stream()
                         .anyMatch(volume -> volume.replication() != null
                                 && volume.replication().wanted()),
-                api.findOrEmpty(BackupRoutes.STATUS.at()),
-                api.findOrEmpty(HttpsProxyRoutes.STATUS.at()),
-                api.findOrEmpty(HttpsProxyRoutes.ACME.at()),
+                api.call(BackupRoutes.STATUS.at()),
+                api.call(HttpsProxyRoutes.STATUS.at()),
+                api.call(HttpsProxyRoutes.ACME.at()),
                 swarm.at("Spec", "Labels", SkepLabel.CLUSTER_HEARTBEAT.key()).value() != null);
     }
 
@@ -69,7 +68,7 @@ public record ManagerApi(ApiClient api) {
     }
 
     private List<VolumeDetails> volumes() throws IOException {
-        return api.findOrEmpty(VolumeRoutes.LIST.at()).volumes();
+        return api.call(VolumeRoutes.LIST.at()).volumes();
     }
 
     private static Map<String, List<String>> pinned(List<VolumeDetails> volumes) {

@@ -35,7 +35,7 @@ public final class OwnerAccess {
         }
         AccessSettings access = manager == null
                 ? new AccessSettings(false, List.of(), List.of())
-                : manager.findOrEmpty(AccessRoutes.LIST.at());
+                : manager.call(AccessRoutes.LIST.at());
         Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
         steps.putAll(plan.steps());
         if (!hasRole(access)) {

@@ -5,7 +5,6 @@ import io.skep.certs.PrivateFiles;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
-import io.skep.http.ManagerFeatures;
 import io.skep.provision.inventory.NamedFiles;
 import io.skep.provision.plan.LocalState;
 import java.io.ByteArrayInputStream;
@@ -34,7 +33,6 @@ record OwnerFiles(Map<String, String> files) {
     static final String CLUSTER_FILE = "cluster.yaml";
     static final String CA_KEY = "certs/ca-key.pem";
 
-    private static final int FEATURE_LEVEL = 6;
     private static final int BYTES_MAX = 16 << 20;
 
     /** Backups depend on these, so neither copy is dropped for the lack of the other. */
@@ -74,7 +72,7 @@ record OwnerFiles(Map<String, String> files) {
 
     /** Returns the cluster's copy, which is empty if there is none. */
     static OwnerFiles fetch(ApiClient manager) throws IOException {
-        return parse(manager.findOrEmpty(OwnerFileRoutes.READ.at()).data().toByteArray());
+        return parse(manager.call(OwnerFileRoutes.READ.at()).data().toByteArray());
     }
 
     static OwnerFiles parse(byte[] data) throws IOException {
@@ -86,11 +84,8 @@ record OwnerFiles(Map<String, String> files) {
         }
     }
 
-    /** Updates the cluster's copy, unless a manager is too old. Returns whether it is the first. */
+    /** Updates the cluster's copy. Returns whether it is the first. */
     boolean store(ApiClient manager) throws IOException {
-        if (ManagerFeatures.level(manager) < FEATURE_LEVEL) {
-            return false;
-        }
         Map<String, String> stored = fetch(manager).files();
         Map<String, String> merged = new TreeMap<>(stored);
         merged.keySet().retainAll(BACKUP_SECRETS);

@@ -131,8 +131,7 @@ final class ProbeServices {
     /** Removes the replicated volumes, which belong to the managers. */
     private void removeVolumeRecords() throws IOException {
         HostTasks.await(waiter.timeout(), () -> {
-            for (VolumeDetails volume :
-                    manager().findOrEmpty(VolumeRoutes.LIST.at()).volumes()) {
+            for (VolumeDetails volume : manager().call(VolumeRoutes.LIST.at()).volumes()) {
                 Map<String, String> labels = volume.labels();
                 if (labels != null && labels.containsKey(SkepLabel.CLUSTER_PROBE.key()) && isReplicated(labels)) {
                     manager()

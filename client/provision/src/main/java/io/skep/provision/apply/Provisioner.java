@@ -25,6 +25,7 @@ import io.skep.provision.plan.HostStep;
 import io.skep.provision.plan.LocalState;
 import io.skep.provision.plan.LostManagers;
 import io.skep.provision.plan.Observation;
+import io.skep.provision.plan.OutdatedNodes;
 import io.skep.provision.plan.PlanOptions;
 import io.skep.provision.release.PackageSupply;
 import java.io.IOException;
@@ -96,6 +97,7 @@ public final class Provisioner {
     }
 
     ClusterPlan plan(Observation observed) throws IOException {
+        OutdatedNodes.requireNone(observed);
         ClusterPlan plan = DataRootCheck.extend(AddressCheck.between(hosts).extend(planChanges(observed)), hosts);
         Inventory.BackupTarget backup = inventory.backup();
         if (backup != null && backup.sftp() != null && plan.steps().containsKey(ClusterStep.BACKUP_TARGET)) {
@@ -193,7 +195,7 @@ public final class Provisioner {
         }
         Optional<String> context = contexts.apply(plan, plan.hosts());
         applySettings(plan);
-        new ProxySetup(hosts.manager().api(), progress, local.timeout(), consent).apply(inventory, plan);
+        new ProxySetup(hosts.manager().api(), progress, consent).apply(inventory, plan);
         if (plan.steps().containsKey(ClusterStep.FLOATING_ADDRESS)) {
             new FloatingAddressSetup(hosts.manager().api(), progress, local.timeout())
                     .apply(inventory.floatingAddress());
@@ -205,8 +207,7 @@ public final class Provisioner {
             context = contexts.apply(plan, plan.hosts());
         }
         if (plan.steps().containsKey(ClusterStep.AUTOMATION)) {
-            AutomationSetup.apply(
-                    inventory.automation(), hosts.manager().api(), options.prune(), progress, local.timeout());
+            AutomationSetup.apply(inventory.automation(), hosts.manager().api(), options.prune(), progress);
         }
         storeOwnerFiles();
         new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
@@ -404,17 +405,14 @@ public final class Provisioner {
             failures.forEach((host, reason) -> hosts.leaveOut(host.host(), reason));
             throw new IOException("no node was upgraded, because the package did not reach all of them");
         }
-        // Prefer a follower, because an old version must be paused during the backup.
+
         HostPlan source = plan.hosts().stream()
                 .filter(host -> host.node() != null && host.node().reachable())
-                .reduce((one, other) -> one.node() != null && one.node().leader() ? other : one)
+                .findFirst()
                 .orElseThrow(() -> new IOException("no manager of the file is reachable for the backup"));
         progress.status("cluster", "backing up");
         Path file = local.directory()
-                .backUp(
-                        (SkepHost) hosts.driver(source.host()),
-                        source,
-                        local.clock().instant());
+                .backUp((SkepHost) hosts.driver(source.host()), local.clock().instant());
         progress.status("cluster", "backed up to " + file);
     }
 
@@ -440,15 +438,9 @@ public final class Provisioner {
     }
 
     void setVolumePolicy(ManagerApi manager) throws IOException {
-        // A node reports its new feature level a moment after its restart.
-        HostTasks.await(local.timeout(), () -> {
-            printWarnings(manager.api()
-                    .call(VolumeRoutes.SET_POLICY
-                            .at()
-                            .withBody(new VolumePolicyStatus.Change(inventory.volumePolicy())))
-                    .warnings());
-            return "";
-        });
+        printWarnings(manager.api()
+                .call(VolumeRoutes.SET_POLICY.at().withBody(new VolumePolicyStatus.Change(inventory.volumePolicy())))
+                .warnings());
     }
 
     private RepositoryAccess repository(Inventory.BackupTarget backup) throws IOException {

@@ -30,10 +30,7 @@ import java.util.TreeMap;
 record RebootImpact(ApiClient api) {
     /** Returns a line for each service that would be down, and for a loss of the quorum or the floating address. */
     List<String> outages(String nodeId) throws IOException {
-        LossForecast preview = api.find(BalanceRoutes.PREVIEW_LOSS.at().withQuery(new LossForecast.Query(nodeId)));
-        if (preview == null) {
-            return List.of("its tasks stop; the managers are too old to tell which services stay up");
-        }
+        LossForecast preview = api.call(BalanceRoutes.PREVIEW_LOSS.at().withQuery(new LossForecast.Query(nodeId)));
         List<String> lines = new ArrayList<>();
         for (LossForecast.Node loss : preview.nodes()) {
             if (!loss.keepsQuorum()) {
@@ -67,14 +64,14 @@ record RebootImpact(ApiClient api) {
 
     /** Returns the work that must end before a node reboots or its daemon restarts, or an empty string. */
     String obstacle(String nodeId) throws IOException {
-        String volume = volumeObstacle(api.findOrEmpty(VolumeRoutes.LIST.at()).volumes(), nodeId);
+        String volume = volumeObstacle(api.call(VolumeRoutes.LIST.at()).volumes(), nodeId);
         if (!volume.isEmpty()) {
             return volume;
         }
-        if (api.findOrEmpty(BackupRoutes.STATUS.at()).steps().stream().anyMatch(BackupOverview.Step::running)) {
+        if (api.call(BackupRoutes.STATUS.at()).steps().stream().anyMatch(BackupOverview.Step::running)) {
             return "a backup is running";
         }
-        if (api.findOrEmpty(BalanceRoutes.STATUS.at()).state() == RebalanceDetails.State.RUNNING) {
+        if (api.call(BalanceRoutes.STATUS.at()).state() == RebalanceDetails.State.RUNNING) {
             return "tasks are being rebalanced";
         }
         // On any node, because such a task also ends with the manager that its client is connected to.
@@ -84,7 +81,7 @@ record RebootImpact(ApiClient api) {
                 return "a command of skep run is running as task " + task.text("Name");
             }
         }
-        return api.findOrEmpty(DeploymentRoutes.LIST.at()).stream()
+        return api.call(DeploymentRoutes.LIST.at()).stream()
                 .filter(update -> !update.finished())
                 .map(update -> "stack " + update.stack() + " is being deployed")
                 .findFirst()
@@ -110,8 +107,7 @@ record RebootImpact(ApiClient api) {
 
     /** Returns whether a service has all its replicas on the node, and rebalancing would move one of them. */
     boolean needsRebalance(String nodeId) throws IOException {
-        for (RebalanceForecast.Move move :
-                api.findOrEmpty(BalanceRoutes.PLAN.at()).moves()) {
+        for (RebalanceForecast.Move move : api.call(BalanceRoutes.PLAN.at()).moves()) {
             String service = move.service();
             List<JsonView> tasks = api.list("/tasks?filters="
                     + ApiRequest.encode(JsonText.compact(
@@ -136,7 +132,7 @@ record RebootImpact(ApiClient api) {
                 }
             }
         }
-        StatusReport status = api.findOrEmpty(StatusRoutes.STATUS.at());
+        StatusReport status = api.call(StatusRoutes.STATUS.at());
         if (status.catchingUp()) {
             throw new IOException("the manager is catching up");
         }

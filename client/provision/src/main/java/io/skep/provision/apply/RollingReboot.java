@@ -329,7 +329,7 @@ public final class RollingReboot {
                         ? RebootImpact.volumeObstacle(
                                 hosts.manager()
                                         .api()
-                                        .findOrEmpty(VolumeRoutes.LIST.at())
+                                        .call(VolumeRoutes.LIST.at())
                                         .volumes(),
                                 turn.nodeId())
                         : problems.values().iterator().next();

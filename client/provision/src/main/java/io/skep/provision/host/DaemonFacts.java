@@ -17,15 +17,13 @@ public record DaemonFacts(
      *
      * @param build Skep's build or Docker's version; empty if it is not installed
      * @param number Skep's version number; empty if unknown
-     * @param featureLevel the level that the cluster uses, according to a Skep manager's disk; otherwise 0
      * @param home Skep's directory; empty for Docker
      * @param interrupted whether an installation or upgrade of Skep is unfinished
      * @param canRollBack whether the version before that upgrade still exists
      */
-    public record Installation(
-            String build, String number, int featureLevel, String home, boolean interrupted, boolean canRollBack) {
+    public record Installation(String build, String number, String home, boolean interrupted, boolean canRollBack) {
         static Installation ofDocker(String version) {
-            return new Installation(version, "", 0, "", false, false);
+            return new Installation(version, "", "", false, false);
         }
 
         public SkepVersion version() {

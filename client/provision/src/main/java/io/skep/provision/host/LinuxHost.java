@@ -101,7 +101,6 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
         var installation = new DaemonFacts.Installation(
                 lines.text("build"),
                 lines.text("version"),
-                lines.has("feature-level") ? Integer.parseInt(lines.text("feature-level")) : 0,
                 lines.text("home"),
                 lines.has("interrupted"),
                 lines.has("previous"));

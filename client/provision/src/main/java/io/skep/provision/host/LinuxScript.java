@@ -144,10 +144,6 @@ final class LinuxScript {
         return load("rollback");
     }
 
-    static LinuxScript copyState(DaemonFacts skep) throws IOException {
-        return load("copy-state").set("DATA_ROOT", LinuxDaemon.SKEP.dataRoot(skep.settings()));
-    }
-
     static LinuxScript uninstall(DaemonFacts skep, boolean deleteVolumes) throws IOException {
         return load("before-removal", "uninstall")
                 .set("DATA_ROOT", LinuxDaemon.SKEP.dataRoot(skep.settings()))

@@ -3,7 +3,6 @@ package io.skep.provision.host;
 import io.skep.common.json.JsonView;
 import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -89,11 +88,6 @@ public final class SkepHost extends LinuxHost {
     /** Examines the host, with the data directory of these settings and the interface between the nodes. */
     public ReplicationFacts observeReplication(JsonView settings, String link) throws IOException {
         return ReplicationFacts.parse(run(LinuxScript.replicationFacts(LinuxDaemon.SKEP.dataRoot(settings), link)));
-    }
-
-    /** Returns a tar.gz of a manager's swarm directory, for a version that cannot make a backup. */
-    public byte[] copyState(HostFacts facts) throws IOException {
-        return run(LinuxScript.copyState(facts.daemon())).getBytes(StandardCharsets.ISO_8859_1);
     }
 
     @Override

@@ -8,10 +8,13 @@ import java.util.regex.Pattern;
 /**
  * The version of a package or an installation of Skep.
  *
- * @param number such as {@code 0.3.0} or {@code 0.1.0-SNAPSHOT}; empty if unknown
+ * @param number such as {@code 0.7.0} or {@code 0.7.0-SNAPSHOT}; empty if unknown
  * @param build the name of its directory under {@code program}, which is the build time in nanoseconds
  */
 public record SkepVersion(String number, String build) {
+    /** The oldest release that can be in one cluster with this one. */
+    public static final String OLDEST_SUPPORTED = "0.6.0";
+
     private static final Pattern NUMBER = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})(-.*)?");
 
     /** Returns whether this is known to be older. The build time orders only builds of one version. */
@@ -22,21 +25,9 @@ public record SkepVersion(String number, String build) {
         return order != 0 ? order < 0 : hasBuildTime() && other.hasBuildTime() && build.compareTo(other.build) < 0;
     }
 
-    /** Returns false if this is an earlier release whose managers cannot read the state of that feature level. */
-    public boolean supportsFeatureLevel(int level) {
-        if (number.startsWith("0.1.")) {
-            return level <= 2;
-        }
-        if (number.startsWith("0.2.")) {
-            return level <= 4;
-        }
-        if (number.startsWith("0.3.")) {
-            return level <= 5;
-        }
-        if (number.startsWith("0.4.")) {
-            return level <= 6;
-        }
-        return !number.startsWith("0.5.") || level <= 7;
+    /** Returns whether this is known to be older than {@link #OLDEST_SUPPORTED}. */
+    public boolean isUnsupported() {
+        return isOlderThan(new SkepVersion(OLDEST_SUPPORTED, ""));
     }
 
     /** Returns the version for a message, with the build time if nothing else distinguishes it from the other. */

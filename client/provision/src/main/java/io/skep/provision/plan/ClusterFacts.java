@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param networks the subnets of the overlay networks, and the name of the network of each
  * @param floatingAddress empty if none is set
- * @param volumePolicy empty if the managers are too old to have one
  * @param pinnedVolumes their names, by the ID of the node that owns them
  * @param replicatesVolumes whether a volume is, or is meant to be, replicated
  * @param heartbeatRaised whether an interrupted run has left the heartbeat period raised

@@ -3,6 +3,7 @@ package io.skep.provision.plan;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.SkepPackage;
+import io.skep.provision.host.SkepVersion;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
@@ -153,14 +154,10 @@ public final class ClusterPlanner {
             return;
         }
         DaemonFacts.Installation installed = host.facts().daemon().installation();
-        int level = hosts.stream()
-                .mapToInt(each -> each.facts().daemon().installation().featureLevel())
-                .max()
-                .orElse(0);
         String subject = host.host().name() + ": " + file.path() + " has Skep "
                 + file.version().textBeside(installed.version());
-        if (host.host().isManager() && !file.version().supportsFeatureLevel(level)) {
-            problems.add(subject + ", which cannot manage a cluster that uses feature level " + level
+        if (file.version().isUnsupported()) {
+            problems.add(subject + ", but this client installs none older than " + SkepVersion.OLDEST_SUPPORTED
                     + "; use a newer package");
         } else if (!options.downgrade()
                 && !installed.interrupted()
@@ -247,9 +244,7 @@ public final class ClusterPlanner {
             return;
         }
         String policy = cluster == null ? "docker" : cluster.volumePolicy();
-        if (policy.isEmpty() && !steps.containsKey(ClusterStep.BACK_UP)) {
-            warnings.add("the managers are too old for pinned volumes; upgrade them with a newer package");
-        } else if (!policy.equals(inventory.volumePolicy())) {
+        if (!policy.equals(inventory.volumePolicy())) {
             steps.put(ClusterStep.VOLUME_POLICY, "set the volume policy to " + inventory.volumePolicy());
         }
         floatingAddress.step().ifPresent(step -> steps.put(ClusterStep.FLOATING_ADDRESS, step));

@@ -35,7 +35,7 @@ has_old_containers() {
 has_replaced_docker() {
   [ ! -e "$units/skepd.socket.d/beside-docker.conf" ] || return 1
   ! systemctl --quiet is-active docker.service snap.docker.dockerd.service 2>/dev/null || return 1
-  # Versions before 0.5.0 have no guard.
+  # The guard is missing until skepd has started.
   [ -e "$units/docker.service.d/zz-skep-guard.conf" ] || [ -L "$units/sockets.target.wants/skepd.socket" ]
 }
 

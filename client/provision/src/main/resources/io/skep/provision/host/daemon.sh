@@ -10,7 +10,6 @@ echo "certificates $(cd "$CONFIG_DIR/certs" 2>/dev/null && cat ca.pem server-cer
 if [ "$UNIT" = skepd ]; then
   home=$(skep_home)
   [ ! -e "$state/installing" ] || echo "interrupted yes"
-  sed -n 's/^[0-9]\{1,9\}$/feature-level &/p' "$DATA_ROOT/swarm/raft/feature-level" 2>/dev/null || true
   [ -n "$home" ] || exit 0
   echo "home $home"
   build=$(cat "$home/program/current" 2>/dev/null || true)

@@ -105,7 +105,7 @@ final class ClusterPlannerTest {
                                     false,
                                     false)),
                     new DaemonFacts(
-                            new DaemonFacts.Installation(build, "0.3.0", 0, "", false, false),
+                            new DaemonFacts.Installation(build, "0.6.0", "", false, false),
                             new JsonView(settings),
                             new JsonView(managed),
                             new DaemonFacts.TlsFiles("/certs/", "", clientCa, swarmCa),
@@ -132,7 +132,7 @@ final class ClusterPlannerTest {
             }
         }
         List<SkepPackage> packages =
-                List.of(new SkepPackage(Path.of("skep-amd64.deb"), "deb", "x64", new SkepVersion("0.3.0", BUILD), ""));
+                List.of(new SkepPackage(Path.of("skep-amd64.deb"), "deb", "x64", new SkepVersion("0.6.0", BUILD), ""));
         return ClusterPlanner.plan(
                 inventory,
                 new Observation(facts, failed, cluster),

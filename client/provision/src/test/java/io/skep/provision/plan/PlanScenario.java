@@ -51,7 +51,7 @@ public final class PlanScenario {
     private final List<JsonView> facts = new ArrayList<>();
 
     private final List<JsonView> unlisted = new ArrayList<>();
-    private SkepVersion packaged = new SkepVersion("0.3.0", "current");
+    private SkepVersion packaged = new SkepVersion("0.6.0", "current");
     private PlanOptions options = new PlanOptions(false, false, false);
 
     public PlanScenario(Path directory) {
@@ -136,9 +136,11 @@ public final class PlanScenario {
         List<SkepPackage> packages = Stream.of("tar.gz", "deb")
                 .map(format -> new SkepPackage(Path.of("skep." + format), format, "x64", packaged, "2.38"))
                 .toList();
+        Observation observed = new Observation(hosts, Map.of(), cluster);
+        OutdatedNodes.requireNone(observed);
         return ClusterPlanner.plan(
                 inventory,
-                new Observation(hosts, Map.of(), cluster),
+                observed,
                 new LocalState(packages, PlanScenario::trust, certificates, contexts, Set.of()),
                 options);
     }
@@ -156,7 +158,7 @@ public final class PlanScenario {
                         host.text("node").equals("leader"),
                         !host.text("node").equals("unreachable") && !host.flag("down"),
                         true,
-                        "",
+                        host.text("version"),
                         host.texts("labels")))
                 .toList();
     }
@@ -226,7 +228,6 @@ public final class PlanScenario {
                 new DaemonFacts.Installation(
                         host.text("build"),
                         host.text("version"),
-                        (int) host.number("level"),
                         host.text("home"),
                         host.flag("interrupted"),
                         host.flag("canRollBack")),

@@ -1,6 +1,7 @@
 package io.skep.provision.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.provision.host.SkepVersion;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Plans for hosts with a past: another version, running containers, or a former node. */
 final class UsedHostsPlanTest {
@@ -20,27 +22,51 @@ final class UsedHostsPlanTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            0.10.0         | 17 | 5 | false | upgrade from 0.3.0 to 0.10.0 (skep.deb)
-            0.3.0          | 19 | 5 | false | upgrade from 0.3.0 of 2027-01-15T08:00:00Z to 0.3.0 of 2030-03-17T17:46:40Z (skep.deb)
-            0.3.0          | 17 | 5 | false | skep.deb has Skep 0.3.0 of 2023-11-14T22:13:20Z, which is older than the installed 0.3.0 of 2027-01-15T08:00:00Z; use a newer package, or --downgrade
-            0.3.0-SNAPSHOT | 19 | 5 | false | skep.deb has Skep 0.3.0-SNAPSHOT, which is older than the installed 0.3.0; use a newer package, or --downgrade
-            0.1.0          | 19 | 0 | false | skep.deb has Skep 0.1.0, which is older than the installed 0.3.0; use a newer package, or --downgrade
-            0.3.0          | 17 | 6 | true  | skep.deb has Skep 0.3.0 of 2023-11-14T22:13:20Z, which cannot manage a cluster that uses feature level 6; use a newer package
-            0.2.0          | 19 | 4 | true  | downgrade from 0.3.0 to 0.2.0 (skep.deb)
-            0.2.0          | 19 | 5 | true  | skep.deb has Skep 0.2.0, which cannot manage a cluster that uses feature level 5; use a newer package
-            0.1.0          | 19 | 4 | true  | skep.deb has Skep 0.1.0, which cannot manage a cluster that uses feature level 4; use a newer package
+            0.10.0         | 17 | false | upgrade from 0.7.0 to 0.10.0 (skep.deb)
+            0.7.0          | 19 | false | upgrade from 0.7.0 of 2027-01-15T08:00:00Z to 0.7.0 of 2030-03-17T17:46:40Z (skep.deb)
+            0.7.0          | 17 | false | skep.deb has Skep 0.7.0 of 2023-11-14T22:13:20Z, which is older than the installed 0.7.0 of 2027-01-15T08:00:00Z; use a newer package, or --downgrade
+            0.7.0-SNAPSHOT | 19 | false | skep.deb has Skep 0.7.0-SNAPSHOT, which is older than the installed 0.7.0; use a newer package, or --downgrade
+            0.6.0          | 19 | false | skep.deb has Skep 0.6.0, which is older than the installed 0.7.0; use a newer package, or --downgrade
+            0.6.0          | 19 | true  | downgrade from 0.7.0 to 0.6.0 (skep.deb)
+            0.5.0          | 19 | true  | skep.deb has Skep 0.5.0, but this client installs none older than 0.6.0; use a newer package
             """)
-    void comparesVersionsBeforeBuildTimes(String number, String built, int level, boolean downgrade, String result)
+    void comparesVersionsBeforeBuildTimes(String number, String built, boolean downgrade, String result)
             throws IOException {
         ClusterPlan plan = scenario.packaged(new SkepVersion(number, built + "0".repeat(17)))
                 .options(new PlanOptions(false, false, downgrade))
-                .host(
-                        "oak",
-                        "role: manager",
-                        "node: leader, version: 0.3.0, build: '1800000000000000000', level: " + level)
+                .host("oak", "role: manager", "node: leader, version: 0.7.0, build: '1800000000000000000'")
                 .plan("");
 
         assertThat(plan.problems().isEmpty() ? plan.changes() : plan.problems()).startsWith("oak: " + result);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"node: worker", "node: follower", "node: worker, state: null"})
+    void namesTheWayForANodeThatIsTooOld(String facts) throws IOException {
+        scenario.host("oak", "role: manager", "node: leader, version: 0.6.0")
+                .host("elm", "", "version: 0.5.0, build: earlier, " + facts);
+
+        assertThatThrownBy(() -> scenario.plan(""))
+                .hasMessageContainingAll(
+                        "older than 0.6.0: elm (0.5.0). First upgrade them to 0.6.0", "skep cluster apply");
+    }
+
+    @Test
+    void findsAnOldNodeThatIsNotInTheFile() throws IOException {
+        scenario.host("oak", "role: manager", "node: leader, version: 0.6.0")
+                .unlistedNode("node: worker, nodeId: pine, hostname: pine, version: 0.4.0, state: active");
+
+        assertThatThrownBy(() -> scenario.plan("")).hasMessageContaining("older than 0.6.0: pine (0.4.0).");
+    }
+
+    @Test
+    void upgradesAnyReleaseOnAHostOutsideTheCluster() throws IOException {
+        ClusterPlan plan = scenario.host("oak", "role: manager", "node: leader, version: 0.6.0")
+                .host("elm", "", "version: 0.5.0, build: earlier")
+                .plan("");
+
+        assertThat(plan.problems()).isEmpty();
+        assertThat(plan.changes()).anyMatch(change -> change.startsWith("elm: upgrade from 0.5.0"));
     }
 
     @ParameterizedTest

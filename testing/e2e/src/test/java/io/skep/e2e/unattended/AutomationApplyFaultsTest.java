@@ -96,7 +96,7 @@ class AutomationApplyFaultsTest {
     /** Returns the planned changes, and checks that none is left afterwards. */
     private List<String> apply(ApiClient api, String settings) throws IOException {
         ClusterPlan plan = plan(api, settings, true);
-        AutomationSetup.apply(read(settings), api, true, SILENT, LabSwarm.SOON);
+        AutomationSetup.apply(read(settings), api, true, SILENT);
         assertThat(plan(api, settings, true).changes()).isEmpty();
         return plan.changes();
     }

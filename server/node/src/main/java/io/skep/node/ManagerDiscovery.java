@@ -136,7 +136,7 @@ final class ManagerDiscovery {
     void saveManagerNames(List<String> reported) {
         synchronized (stateLock) {
             List<String> names = reported.stream().filter(ManagerFinder::isName).toList();
-            // Older managers send no host names.
+            // A manager that knows no names must not erase those that may find the others.
             if (names.isEmpty() || names.equals(managerNames)) {
                 return;
             }

@@ -580,7 +580,7 @@ final class RunningNode implements AutoCloseable {
             }
             discovery.saveManagers();
             discovery.saveManagerNames(message.getManagerNamesList());
-            // A manager reads the rules from its own state. Older managers send no rules.
+            // A manager reads the rules from its own state. A Docker manager sends none.
             if (!isManager() && message.hasAccess()) {
                 rules.update(message.getAccess());
             }

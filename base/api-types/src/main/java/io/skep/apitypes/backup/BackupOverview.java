@@ -43,7 +43,7 @@ public record BackupOverview(
         @OmitEmpty boolean rehearsal,
         @Nullable Instant nextRun,
         List<Step> steps,
-        @Nullable List<Mount> mounts,
+        List<Mount> mounts,
         @Nullable List<App> apps,
         List<String> warnings) {
 

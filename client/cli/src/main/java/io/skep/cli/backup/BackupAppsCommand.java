@@ -44,10 +44,8 @@ final class BackupAppsCommand implements Callable<Integer> {
         JsonView json = daemon.api().json(BackupRoutes.STATUS.at());
         BackupOverview status = BackupRoutes.STATUS.response().read(json);
         List<BackupOverview.App> apps = status.apps();
-        if (status.location().isEmpty()) {
+        if (apps == null) {
             throw new IOException("no backup repository is configured; see \"skep backup configure\"");
-        } else if (apps == null) {
-            throw new IOException("this manager's Skep backs up neither images nor project files; upgrade it to 0.6.0");
         }
         if (format.isJson()) {
             terminal.printJson(json.at("Apps"));

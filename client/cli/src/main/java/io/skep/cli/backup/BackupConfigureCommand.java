@@ -113,10 +113,6 @@ final class BackupConfigureCommand implements Callable<Integer> {
             throw new IOException("--disable takes no other settings");
         }
         BackupOverview status = daemon.api().call(BackupRoutes.CONFIGURE.at().withBody(request));
-        if (drillInterval != null && status.drillIntervalSeconds() == null) {
-            throw new IOException(
-                    "this manager's Skep has no drills, and has ignored --drill-every; upgrade it to 0.6.0");
-        }
         if (status.created()) {
             terminal.out().println("There was no repository at that location, so a new, empty one was created.");
         }

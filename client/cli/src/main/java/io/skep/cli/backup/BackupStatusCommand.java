@@ -8,7 +8,6 @@ import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.ResponseText;
 import io.skep.cli.status.WhyCommand;
 import io.skep.common.json.JsonView;
 import io.skep.common.text.GoDuration;
@@ -78,12 +77,7 @@ final class BackupStatusCommand implements Callable<Integer> {
             terminal.out()
                     .println(row.formatted(printable(step.name()), succeeded ? step.lastSuccess() : "never", state));
         }
-        if (status.mounts() != null) {
-            printMounts(status.mounts());
-        } else {
-            // Skep 0.2 reports unprotected mounts only as warnings.
-            ResponseText.printWarnings(terminal, status.warnings());
-        }
+        printMounts(status.mounts());
         if (status.apps() != null && !status.apps().stream().allMatch(BackupOverview.App::canStart)) {
             terminal.out().println();
             terminal.out().println("Not every app could start from its backup; see: skep backup apps");

@@ -36,15 +36,15 @@ record SurvivorState(
         void install() throws IOException;
     }
 
-    /** Returns null unless the machine is in a cluster, and its Skep can take over. */
+    /** Returns null unless the machine is in a cluster. */
     static @Nullable SurvivorState find(
             ApiClient api, CommandContext terminal, RepositoryOptions options, Installer installer) throws IOException {
         JsonView swarm = api.get("/info").at("Swarm");
-        SurvivorStatus status =
-                swarm.text("LocalNodeState").equals("inactive") ? null : api.find(TakeoverRoutes.STATUS.at());
-        if (status == null) {
+        if (swarm.text("LocalNodeState").equals("inactive")) {
             return null;
-        } else if (!status.quorum()) {
+        }
+        SurvivorStatus status = api.call(TakeoverRoutes.STATUS.at());
+        if (!status.quorum()) {
             requireAlone(status);
         }
         String nodeId = swarm.text("NodeID");

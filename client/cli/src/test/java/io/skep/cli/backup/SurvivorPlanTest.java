@@ -8,7 +8,6 @@ import io.skep.backup.file.StateBackup;
 import io.skep.cli.backup.SurvivorPlan.Source;
 import io.skep.common.Times;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.BackupSettings;
@@ -46,7 +45,7 @@ final class SurvivorPlanTest {
     private static Node.Builder node(String name, NodeRole role) {
         Node.Builder node = Node.newBuilder().setId(name).setRole(role);
         node.getStatusBuilder().setState(NodeStatus.State.READY);
-        node.getDescriptionBuilder().setHostname(name).setFeatureLevel(FeatureLevel.CURRENT);
+        node.getDescriptionBuilder().setHostname(name);
         return node;
     }
 

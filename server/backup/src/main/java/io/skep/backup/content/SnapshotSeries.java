@@ -68,7 +68,7 @@ public record SnapshotSeries(List<ResticSnapshot> snapshots, String uid, BackupR
                 .findFirst();
     }
 
-    /** An older node judges nothing, so its snapshots end no suspicion. */
+    /** A snapshot from before Skep 0.5 was not judged, so it ends no suspicion. */
     private Optional<ResticSnapshot> lastJudged() {
         return snapshots.reversed().stream()
                 .filter(each -> each.facts().size() != null)

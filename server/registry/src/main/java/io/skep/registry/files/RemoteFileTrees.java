@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 public final class RemoteFileTrees implements FileTreeSource, AutoCloseable {
     public static final String PATH = "/files/trees/";
 
-    /** The status for a tree that no manager has. A manager of an earlier release responds to everything with 404. */
+    /** The status for a tree that no manager has. */
     public static final int LOST = 410;
 
     private static final Duration ACCEPT_TIMEOUT = Duration.ofSeconds(12);

@@ -220,9 +220,10 @@ class StoredDataTest {
                 host.startWithContainers("--shared-volume-root", "/run/pool");
             }
 
+            // A protected project first waits a minute for its standby, which the fixture lacks.
             Await.untilEquals(
                     "containers that run again",
-                    Duration.ofSeconds(60),
+                    Duration.ofMinutes(format >= 8 ? 3 : 1),
                     containers,
                     () -> host.docker("ps", "-q", "-f", "status=running")
                             .lines()

@@ -2,14 +2,14 @@ package io.skep.cli.cluster;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
-import io.skep.cli.leave.ClusterLeave;
-import io.skep.cli.leave.LeaveRequest;
-import io.skep.cli.leave.LeaveTarget;
 import io.skep.common.volume.MountLabels;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.leave.ClusterLeave;
+import io.skep.provision.leave.LeaveRequest;
+import io.skep.provision.leave.LeaveTarget;
 import io.skep.provision.plan.Observation;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
@@ -164,6 +164,7 @@ final class ClusterLeaveCommand implements Callable<Integer> {
                             chosen,
                             cluster.isEmpty() ? null : options.file(),
                             ClusterOptions.contexts(terminal, cluster),
+                            new CommandOperations(),
                             terminal.clock(),
                             progress)
                     .run(request, dryRun, () -> {

@@ -1,4 +1,4 @@
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.volume.VolumeDetails;
@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** Chooses the stacks that leave, and describes what becomes of them and of the host. It changes nothing. */
 final class LeavePlan {
     private final StackApi manager;
+    private final ServiceOperations operations;
     private final LeavingHost host;
     private final ComposeProgram compose;
     private final String nodeId;
@@ -46,12 +47,14 @@ final class LeavePlan {
     /** @param interrupted an earlier run, which may have stopped services */
     LeavePlan(
             StackApi manager,
+            ServiceOperations operations,
             ComposeProgram compose,
             String nodeId,
             LeaveRequest request,
             @Nullable LeaveJournal interrupted)
             throws IOException {
         this.manager = manager;
+        this.operations = operations;
         this.host = compose.host();
         this.compose = compose;
         this.nodeId = nodeId;
@@ -86,6 +89,7 @@ final class LeavePlan {
         select();
         StackReturn.Context context = new StackReturn.Context(
                 manager,
+                operations,
                 compose,
                 new ImageTagging(
                         manager, host.skep().api(), cluster, request.isWholeHost() ? leaving : cluster.stacks()),

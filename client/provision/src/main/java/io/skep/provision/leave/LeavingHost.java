@@ -1,4 +1,4 @@
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;

@@ -1,10 +1,8 @@
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.volume.VolumeExportQuery;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.cli.container.PreparedContainer;
-import io.skep.cli.transfer.TransferConnection;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.text.ByteSizes;
@@ -17,7 +15,6 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -43,6 +40,7 @@ final class StackReturn {
      */
     record Context(
             StackApi manager,
+            ServiceOperations operations,
             ComposeProgram compose,
             ImageTagging images,
             String nodeId,
@@ -347,13 +345,17 @@ final class StackReturn {
                                 container,
                                 "Placement",
                                 Map.of("Constraints", List.of("node.id==" + context.nodeId())))));
-        try (PreparedContainer prepared = new PreparedContainer(context.manager(), spec, progress)) {
-            JsonView created = host.skep().api().get("/containers/" + prepared.await() + "/json");
-            for (Map.Entry<String, String> copy : mounts.copies().entrySet()) {
-                host.call(
-                        "stage_copy", home, Map.of("NAME", copy.getValue(), "SOURCE", source(created, copy.getKey())));
-            }
-            return created.text("Image");
+        try {
+            return context.operations().withContainer(context.manager(), spec, progress, id -> {
+                JsonView created = host.skep().api().get("/containers/" + id + "/json");
+                for (Map.Entry<String, String> copy : mounts.copies().entrySet()) {
+                    host.call(
+                            "stage_copy",
+                            home,
+                            Map.of("NAME", copy.getValue(), "SOURCE", source(created, copy.getKey())));
+                }
+                return created.text("Image");
+            });
         } catch (IOException e) {
             throw new IOException(
                     "failed to bring the image and files of service " + ClusterContents.name(service) + " to "
@@ -394,11 +396,7 @@ final class StackReturn {
                     .at(export.getKey())
                     .withQuery(new VolumeExportQuery(context.nodeId(), home.staging() + "/" + export.getValue(), false))
                     .uri();
-            List<String> warnings = Collections.synchronizedList(new ArrayList<>());
-            try (TransferConnection transfer =
-                    TransferConnection.open(context.manager()::connect, call, progress, warnings::add)) {
-                var _ = transfer.awaitEnd();
-            }
+            List<String> warnings = context.operations().export(context.manager(), call, progress);
             if (!warnings.isEmpty()) {
                 throw new IOException("failed to export volume " + export.getKey() + ": " + warnings.getFirst());
             }

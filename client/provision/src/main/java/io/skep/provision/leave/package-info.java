@@ -5,6 +5,6 @@
  * {@link DataGathering} and {@link ProjectLauncher}.
  */
 @NullMarked
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import org.jspecify.annotations.NullMarked;

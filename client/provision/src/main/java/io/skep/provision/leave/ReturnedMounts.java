@@ -1,4 +1,4 @@
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.common.files.ShippedFiles;

@@ -1,4 +1,4 @@
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.volume.RemovedData;
@@ -6,14 +6,10 @@ import io.skep.apitypes.volume.StackDataRoutes;
 import io.skep.apitypes.volume.UsedData;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.cli.service.ServiceLifecycle;
-import io.skep.cli.service.ServiceTarget;
-import io.skep.cli.service.TaskProgress;
 import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
 import io.skep.http.ApiStatusException;
-import io.skep.provision.apply.HostTasks;
 import io.skep.provision.apply.ProvisionProgress;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,7 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Takes the leaving stacks down, and later removes what the cluster has of them. Each step can be repeated. */
-record ClusterWithdrawal(StackApi manager, InstantSource clock, ProvisionProgress progress) {
+record ClusterWithdrawal(
+        StackApi manager, ServiceOperations operations, InstantSource clock, ProvisionProgress progress) {
     private static final Duration STOP_TIMEOUT = Duration.ofHours(1);
     private static final Duration REMOVAL_TIMEOUT = Duration.ofMinutes(2);
 
@@ -36,19 +33,10 @@ record ClusterWithdrawal(StackApi manager, InstantSource clock, ProvisionProgres
                 manager.call(FollowRoutes.UNFOLLOW.at(stack.stack()));
             }
         }
-        List<ServiceTarget> services = stacks.stream()
-                .flatMap(stack -> stack.services().stream())
-                .map(service -> new ServiceTarget(service, null))
-                .toList();
-        new ServiceLifecycle(manager, ServiceTarget::id, null, false).takeDown(services, stage -> {
-            for (String name : stage) {
-                HostTasks.await(
-                        STOP_TIMEOUT,
-                        () -> TaskProgress.ofDown(manager, name).outcome() == TaskProgress.Outcome.DONE
-                                ? ""
-                                : "service " + name + " has not stopped");
-            }
-        });
+        operations.takeDown(
+                manager,
+                stacks.stream().flatMap(stack -> stack.services().stream()).toList(),
+                STOP_TIMEOUT);
     }
 
     /** Returns whether none of the projects' services has been removed. */

@@ -1,4 +1,4 @@
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.host.HostFacts;

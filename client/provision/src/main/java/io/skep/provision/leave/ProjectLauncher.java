@@ -1,4 +1,4 @@
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import io.skep.common.json.JsonView;
 import io.skep.common.volume.MountLabels;

@@ -1,4 +1,4 @@
-package io.skep.cli.leave;
+package io.skep.provision.leave;
 
 import io.skep.compose.deploy.StackApi;
 import io.skep.http.ApiClient;
@@ -41,6 +41,7 @@ public final class ClusterLeave {
     private final InstantSource clock;
     private final ProvisionProgress progress;
     private final StackApi manager;
+    private final ServiceOperations operations;
     private final ClusterWithdrawal withdrawal;
 
     /** @param file the cluster file, if there is one */
@@ -50,6 +51,7 @@ public final class ClusterLeave {
             InventoryHost target,
             @Nullable Path file,
             DockerContexts contexts,
+            ServiceOperations operations,
             InstantSource clock,
             ProvisionProgress progress)
             throws IOException {
@@ -67,10 +69,11 @@ public final class ClusterLeave {
         this.facts = found;
         this.departure = new NodeDeparture(hosts, observed, target, file, progress);
         this.contexts = contexts;
+        this.operations = operations;
         this.clock = clock;
         this.progress = progress;
         this.manager = new StackApi(() -> hosts.manager().api().connect());
-        this.withdrawal = new ClusterWithdrawal(manager, clock, progress);
+        this.withdrawal = new ClusterWithdrawal(manager, operations, clock, progress);
     }
 
     public void run(LeaveRequest given, boolean dryRun, AdoptionHosts.Confirmation confirmation)
@@ -129,7 +132,7 @@ public final class ClusterLeave {
         if (hosts.manager().nodes().stream().noneMatch(node -> node.id().equals(facts.nodeId()))) {
             throw new IOException(host.name() + " is not a node of this cluster; name its cluster file with --file");
         }
-        LeavePlan plan = new LeavePlan(manager, compose, facts.nodeId(), request, interrupted);
+        LeavePlan plan = new LeavePlan(manager, operations, compose, facts.nodeId(), request, interrupted);
         plan.make(departure).print(host.name(), progress);
         return plan;
     }

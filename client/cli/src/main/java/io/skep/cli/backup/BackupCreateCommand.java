@@ -11,6 +11,7 @@ import io.skep.certs.PrivateFiles;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SecretInput;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.provision.recover.StateDownload;
 import io.skep.store.view.StackFileTree;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -7,6 +7,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.text.ControlCharacters;
 import io.skep.common.text.ShellWords;
+import io.skep.provision.recover.StateDownload;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;

@@ -2,7 +2,6 @@ package io.skep.cli.backup;
 
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.backup.file.StateBackup;
-import io.skep.cli.backup.RecoveryRequest.Replacement;
 import io.skep.cli.cluster.RecoveryHost;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
@@ -10,8 +9,16 @@ import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.text.ControlCharacters;
+import io.skep.cli.engine.JsonFields;
 import io.skep.http.ApiClient;
+import io.skep.provision.recover.ClusterRecovery;
+import io.skep.provision.recover.ExistingData;
+import io.skep.provision.recover.RecoveryRequest;
+import io.skep.provision.recover.RecoveryRequest.Replacement;
+import io.skep.provision.recover.StateDownload;
+import io.skep.provision.recover.SurvivorPlan;
+import io.skep.provision.recover.SurvivorRecovery;
+import io.skep.provision.recover.SurvivorState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,6 +69,7 @@ public final class RecoverCommand implements Callable<Integer> {
 
     private final CommandContext raw;
     private final CommandContext terminal;
+    private final RecoveryTerminal console;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -172,6 +180,7 @@ public final class RecoverCommand implements Callable<Integer> {
     public RecoverCommand(CommandContext raw) {
         this.raw = raw;
         this.terminal = raw.escaping();
+        this.console = new RecoveryTerminal(terminal);
     }
 
     @Override
@@ -241,11 +250,12 @@ public final class RecoverCommand implements Callable<Integer> {
     /** Returns false, and does nothing, unless the machine is a node that has survived. */
     private boolean takeOver(ApiClient api, RecoveryHost.@Nullable Session session)
             throws IOException, InterruptedException {
-        SurvivorState survivor = SurvivorState.find(api, terminal, repositoryOptions, () -> {
-            if (session != null) {
-                session.install(confirmed);
-            }
-        });
+        SurvivorState survivor =
+                SurvivorState.find(api, console, new SurvivorCredentials(terminal, repositoryOptions), () -> {
+                    if (session != null) {
+                        session.install(confirmed);
+                    }
+                });
         if (survivor == null) {
             return false;
         }
@@ -260,13 +270,30 @@ public final class RecoverCommand implements Callable<Integer> {
             }
         }
         plan.requirePossible();
-        plan.lines().forEach(line -> terminal.out().println(ControlCharacters.escape(line)));
+        console.print(plan.summary());
         if (!dryRun) {
-            SurvivorRecovery recovery = new SurvivorRecovery(api, terminal, plan, survivor);
-            recovery.confirm(nodeIsOff, confirmed);
-            recovery.run(advertiseAddress, new ExistingData(terminal, existing), timeout);
+            // Otherwise an earlier run has moved everything.
+            if (!survivor.status().quorum() || plan.movesData()) {
+                confirmOff(JsonFields.printable(plan.lostNames()));
+            }
+            new SurvivorRecovery(api, console, plan, survivor)
+                    .run(advertiseAddress, new ExistingData(console, existing), timeout);
         }
         return true;
+    }
+
+    /** Silence proves nothing, so {@code --yes} alone is not enough. */
+    private void confirmOff(String names) throws IOException {
+        if (nodeIsOff) {
+            if (!confirmed) {
+                Confirmation.require(terminal, "nothing has changed");
+            }
+        } else if (!console.ask("A machine that is only cut off keeps running its apps. Switch off " + names
+                        + ", and type \"off\": ")
+                .equalsIgnoreCase("off")) {
+            throw new IOException("not confirmed, and nothing has changed; switch off " + names
+                    + ", and in a script use --node-is-off");
+        }
     }
 
     /** @param saved null for the backup in the repository */
@@ -280,12 +307,12 @@ public final class RecoverCommand implements Callable<Integer> {
         StateBackup backup = repository == null
                 ? Objects.requireNonNull(saved)
                 : StateDownload.fromRepository(api, repository, clusterId, at);
-        ClusterRecovery recovery = new ClusterRecovery(api, terminal, request, backup, repository, session);
+        ClusterRecovery recovery = new ClusterRecovery(api, console, request, backup, repository, session);
         if (format.isJson()) {
             terminal.printJson(recovery.dryRun().upload());
             return;
         }
-        recovery.lines().forEach(line -> terminal.out().println(ControlCharacters.escape(line)));
+        console.print(recovery.summary());
         if (dryRun) {
             recovery.dryRun().run();
             return;
@@ -300,6 +327,6 @@ public final class RecoverCommand implements Callable<Integer> {
             }
             recovery.restoreState();
         }
-        recovery.restoreApps(new ExistingData(terminal, existing));
+        recovery.restoreApps(new ExistingData(console, existing));
     }
 }

@@ -14,6 +14,7 @@ import io.skep.provision.host.HostFacts;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.recover.RecoveryMachine;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.provision.ssh.ThisHost;
@@ -63,7 +64,7 @@ public final class RecoveryHost {
     }
 
     /** The connection to the machine. */
-    public final class Session implements AutoCloseable {
+    public final class Session implements RecoveryMachine, AutoCloseable {
         private final CommandContext terminal;
         private final ClusterProgress progress;
         private final SshClient ssh;
@@ -123,17 +124,12 @@ public final class RecoveryHost {
             provision(Provisioner::installMissing);
         }
 
-        /** Returns the address that the machine would advertise in a new cluster. */
+        @Override
         public String address() throws IOException {
             return provision((_, plan) -> plan.hosts().getFirst().address());
         }
 
-        /**
-         * Gives the machine the settings and certificates of a lost one, and this computer the cluster's keys.
-         *
-         * @param ownerFiles from the cluster's state; empty if {@code skep cluster} has never managed it
-         * @return the address to advertise
-         */
+        @Override
         public String configure(byte[] ownerFiles, Node lost, String advertise) throws IOException {
             String lostName = DisplayFormat.name(lost);
             String lostAddress = lost.getStatus().getAddr();
@@ -184,7 +180,7 @@ public final class RecoveryHost {
             return settings;
         }
 
-        /** Installs the programs and opens the ports that the restored cluster's settings need. */
+        @Override
         public void complete() throws IOException {
             provision(Provisioner::installMissing);
         }

@@ -6,7 +6,6 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
-import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.concurrent.Callable;
@@ -37,17 +36,14 @@ public final class RegistryRestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        restore(daemon.api(), terminal, at);
-        return CommandLine.ExitCode.OK;
-    }
-
-    public static void restore(ApiClient api, CommandContext terminal, @Nullable Instant at) throws IOException {
-        RestoredSnapshot response = api.call(BackupRoutes.RESTORE_REGISTRY
-                .at()
-                .withBody(new RestoredSnapshot.Request(at == null ? "" : at.toString())));
+        RestoredSnapshot response = daemon.api()
+                .call(BackupRoutes.RESTORE_REGISTRY
+                        .at()
+                        .withBody(new RestoredSnapshot.Request(at == null ? "" : at.toString())));
         terminal.out()
                 .println("Restored the registry's images from "
                         + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
         ResponseText.printWarnings(terminal, response.warnings());
+        return CommandLine.ExitCode.OK;
     }
 }

@@ -1,11 +1,9 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.apitypes.cluster.ImportRoutes;
 import io.skep.backup.file.StateBackup;
-import io.skep.cli.cluster.RecoveryHost;
-import io.skep.cli.command.CommandContext;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
@@ -13,32 +11,31 @@ import io.skep.http.ApiStatusException;
 import io.skep.wire.ProjectBackup;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of {@code skep recover} on a new machine: first the cluster state of a backup, and then its apps. */
-final class ClusterRecovery {
+public final class ClusterRecovery {
     private final ApiClient api;
-    private final CommandContext terminal;
+    private final RecoveryConsole console;
     private final RecoveryRequest request;
     private final @Nullable RepositoryAccess repository;
-    private final RecoveryHost.@Nullable Session machine;
+    private final @Nullable RecoveryMachine machine;
     private final RecoveryPlan plan;
 
     /**
      * @param repository null for a backup from a file
      * @param machine null if the user has installed Skep there, so that it is not configured either
      */
-    ClusterRecovery(
+    public ClusterRecovery(
             ApiClient api,
-            CommandContext terminal,
+            RecoveryConsole console,
             RecoveryRequest request,
             StateBackup backup,
             @Nullable RepositoryAccess repository,
-            RecoveryHost.@Nullable Session machine)
+            @Nullable RecoveryMachine machine)
             throws IOException {
         this.api = api;
-        this.terminal = terminal;
+        this.console = console;
         this.request = request;
         this.repository = repository;
         this.machine = machine;
@@ -46,12 +43,12 @@ final class ClusterRecovery {
         this.plan = new RecoveryPlan(backup, info.text("Name"), info.text("Swarm", "NodeID"), request);
     }
 
-    List<String> lines() {
-        return plan.lines();
+    public RecoverySummary summary() {
+        return plan.summary();
     }
 
     /** Returns a restore that changes nothing. */
-    ClusterRestore dryRun() throws IOException {
+    public ClusterRestore dryRun() throws IOException {
         return restore(true, plainAddress());
     }
 
@@ -60,7 +57,7 @@ final class ClusterRecovery {
      *
      * @throws IOException if the restore would disturb a cluster that runs
      */
-    boolean check() throws IOException {
+    public boolean check() throws IOException {
         if (restore(false, "").isManager()) {
             return true;
         } else if (!api.get("/info").text("Swarm", "LocalNodeState").equals("inactive")) {
@@ -73,15 +70,15 @@ final class ClusterRecovery {
     }
 
     /** Returns what the user has to know before the state is restored. */
-    String caution() {
+    public String caution() {
         return plan.isRehearsal()
                 ? "The apps will run with their real secrets, so they can send mail or change DNS records."
                 : "Make sure that the lost machines stay switched off.";
     }
 
     /** Restores what an earlier run has left of the state's images and files. */
-    void resumeState() throws IOException {
-        terminal.out().println("This machine manages that cluster already, so only what is missing is restored.");
+    public void resumeState() throws IOException {
+        console.say("This machine manages that cluster already, so only what is missing is restored.");
         ClusterRestore restore = restore(false, "");
         restore.restoreImages();
         if (!plan.lostNodes().isEmpty()) {
@@ -89,7 +86,7 @@ final class ClusterRecovery {
         }
     }
 
-    void restoreState() throws IOException {
+    public void restoreState() throws IOException {
         String address = request.addresses().advertise();
         // A rehearsal must not take the real cluster's place in cluster.yaml, or get its API certificates.
         if (machine == null || plan.isRehearsal()) {
@@ -105,11 +102,11 @@ final class ClusterRecovery {
         restore(false, address).run();
     }
 
-    void restoreApps(ExistingData existing) throws IOException, InterruptedException {
+    public void restoreApps(ExistingData existing) throws IOException, InterruptedException {
         if (machine != null) {
             machine.complete();
         }
-        new AppRecovery(api, terminal, plan, existing, request.at()).run(request.timeouts());
+        new AppRecovery(api, console, plan, existing, request.at()).run(request.timeouts());
     }
 
     /** Returns the address to advertise without the settings of a lost node; empty if the daemon chooses it. */
@@ -130,7 +127,7 @@ final class ClusterRecovery {
                 request.addresses().listen(),
                 request.addresses().dataPath(),
                 Long.toString(workers.toSeconds()));
-        return new ClusterRestore(api, terminal, query, backup, repository);
+        return new ClusterRestore(api, console, query, backup, repository);
     }
 
     /** The cluster's own bridge would take the subnet of a project's first network. */

@@ -1,10 +1,10 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.backup.file.StateBackup;
-import io.skep.cli.backup.RecoveryRequest.Replacement;
+import io.skep.provision.recover.RecoveryRequest.Replacement;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

@@ -1,4 +1,4 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.backup.file.StateBackup;
 import io.skep.certs.CredentialException;

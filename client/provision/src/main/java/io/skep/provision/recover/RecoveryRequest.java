@@ -1,4 +1,4 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param apps the names of the apps to restore; empty for all
  * @param at selects the last backups up to this time; null for the latest
  */
-record RecoveryRequest(
+public record RecoveryRequest(
         List<String> apps,
         List<Replacement> replacements,
         @Nullable Instant at,
@@ -23,10 +23,10 @@ record RecoveryRequest(
      *
      * @param successor null for this machine
      */
-    record Replacement(String lost, @Nullable String successor) {}
+    public record Replacement(String lost, @Nullable String successor) {}
 
     /** As for {@code skep swarm init}; each is empty for its default. */
-    record Addresses(String advertise, String listen, String dataPath) {}
+    public record Addresses(String advertise, String listen, String dataPath) {}
 
     /**
      * How long the others have.
@@ -35,5 +35,5 @@ record RecoveryRequest(
      * @param nodes for new nodes to join
      * @param apps for the apps to answer
      */
-    record Timeouts(Duration workers, Duration nodes, Duration apps) {}
+    public record Timeouts(Duration workers, Duration nodes, Duration apps) {}
 }

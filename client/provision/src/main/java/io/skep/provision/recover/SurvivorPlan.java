@@ -1,10 +1,8 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.backup.SurvivorStatus;
 import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
 import io.skep.backup.file.StateBackup;
-import io.skep.cli.command.TextTable;
-import io.skep.cli.volume.PeriodicProgress;
 import io.skep.common.Times;
 import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
@@ -22,6 +20,7 @@ import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -37,7 +36,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Which nodes a survivor takes over from, and where the newest data of their apps is. */
-final class SurvivorPlan {
+public final class SurvivorPlan {
     enum Source {
         COPY,
         BACKUP,
@@ -74,7 +73,7 @@ final class SurvivorPlan {
     private final List<Part> parts;
 
     /** @param selected the names of the apps to bring back; empty for all */
-    SurvivorPlan(StateBackup saved, String nodeId, SurvivorStatus status, List<String> selected) {
+    public SurvivorPlan(StateBackup saved, String nodeId, SurvivorStatus status, List<String> selected) {
         this.state = withCopyTimes(saved.state(), nodeId, status.copies());
         this.backup = new StateBackup(saved.header(), state);
         this.nodeId = nodeId;
@@ -247,7 +246,7 @@ final class SurvivorPlan {
      * Returns whether this is a restore from a repository, or the repetition of one: the node has a quorum that is from
      * no takeover, and no lost data has a copy.
      */
-    boolean isPlainRestore(boolean repositoryNamed) {
+    public boolean isPlainRestore(boolean repositoryNamed) {
         return status.quorum()
                 && !backup.cluster().getTakeover().getManagerId().equals(nodeId)
                 && (repositoryNamed || backup.cluster().hasReconnectUntil())
@@ -262,7 +261,7 @@ final class SurvivorPlan {
                 .toList();
     }
 
-    boolean movesData() {
+    public boolean movesData() {
         return !parts(Source.COPY).isEmpty() || !parts(Source.BACKUP).isEmpty();
     }
 
@@ -277,7 +276,7 @@ final class SurvivorPlan {
         return selected.isEmpty() || selected.contains(app);
     }
 
-    void requirePossible() throws IOException {
+    public void requirePossible() throws IOException {
         SurvivorState.requireAlone(status);
         if (status.quorum() && lost.isEmpty()) {
             throw new IOException(
@@ -299,7 +298,7 @@ final class SurvivorPlan {
         return node == null ? id : DisplayFormat.name(node);
     }
 
-    String lostNames() {
+    public String lostNames() {
         return lost.stream().map(DisplayFormat::name).collect(Collectors.joining(", "));
     }
 
@@ -309,7 +308,7 @@ final class SurvivorPlan {
                 : volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath();
     }
 
-    List<String> lines() {
+    public RecoverySummary summary() {
         List<List<String>> rows = new ArrayList<>(List.of(List.of("APP", "DATA", "NEWEST", "LOSES")));
         Stream.of(Source.values())
                 .flatMap(source -> parts(source).stream())
@@ -319,16 +318,14 @@ final class SurvivorPlan {
                 .distinct()
                 .sorted(Comparator.comparing(List<String>::getFirst))
                 .forEach(rows::add);
-        List<String> lines = new ArrayList<>(
-                rows.size() == 1
-                        ? List.of("No app has a copy or a backup of data on a lost node.")
-                        : TextTable.lines(rows));
+        List<String> heading = new ArrayList<>();
         if (!status.manager()) {
-            lines.addFirst("The cluster state is from " + backup.createdAt() + "; later changes are lost.");
+            heading.add("The cluster state is from " + backup.createdAt() + "; later changes are lost.");
         }
-        lines.add("");
-        lines.addAll(notes());
-        return lines;
+        if (rows.size() == 1) {
+            heading.addAll(List.of("No app has a copy or a backup of data on a lost node.", ""));
+        }
+        return new RecoverySummary(heading, rows.size() == 1 ? List.of() : rows, notes());
     }
 
     private List<String> row(Part part, String data, String owner) {
@@ -343,7 +340,7 @@ final class SurvivorPlan {
                 part.apps().isEmpty() ? "-" : String.join(", ", part.apps()),
                 data,
                 newest,
-                time == null ? "-" : "the writes since " + PeriodicProgress.time(time));
+                time == null ? "-" : "the writes since " + time.truncatedTo(ChronoUnit.SECONDS));
     }
 
     private static boolean returns(Part part, Node node, String project) {
@@ -384,7 +381,7 @@ final class SurvivorPlan {
         for (KeptCopy copy : status.copies()) {
             Instant time = copy.copiedAt();
             if (time != null && time.isAfter(backup.createdAt()) && !known.contains(copy.id() + " " + copy.source())) {
-                notes.add("This node has a copy of " + copy.source() + " from " + PeriodicProgress.time(time)
+                notes.add("This node has a copy of " + copy.source() + " from " + time.truncatedTo(ChronoUnit.SECONDS)
                         + ", which the older cluster state does not know. It is not used, and stays in "
                         + copy.directory() + ".");
             }

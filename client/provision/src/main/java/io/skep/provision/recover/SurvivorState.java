@@ -1,4 +1,4 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.apitypes.backup.StateSharing;
@@ -8,15 +8,11 @@ import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePassphrase;
 import io.skep.backup.file.age.AgePrivateKey;
-import io.skep.certs.CredentialException;
-import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.SecretInput;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,19 +22,29 @@ import org.jspecify.annotations.Nullable;
  *
  * @param repository the one that the user has named, or null
  */
-record SurvivorState(
+public record SurvivorState(
         String nodeId,
         SurvivorStatus status,
         StateBackup state,
         @Nullable RepositoryAccess repository) {
+    /** What only the user can supply. Each is asked for when it is needed. */
+    public interface Credentials {
+        boolean namesRepository();
+
+        RepositoryAccess repository() throws IOException;
+
+        /** Returns the password of {@code skep app protect --share-state}. */
+        String sharingPassword() throws IOException;
+    }
+
     /** Makes a node able to read a repository. */
-    interface Installer {
+    public interface Installer {
         void install() throws IOException;
     }
 
     /** Returns null unless the machine is in a cluster. */
-    static @Nullable SurvivorState find(
-            ApiClient api, CommandContext terminal, RepositoryOptions options, Installer installer) throws IOException {
+    public static @Nullable SurvivorState find(
+            ApiClient api, RecoveryConsole console, Credentials credentials, Installer installer) throws IOException {
         JsonView swarm = api.get("/info").at("Swarm");
         if (swarm.text("LocalNodeState").equals("inactive")) {
             return null;
@@ -50,15 +56,18 @@ record SurvivorState(
         String nodeId = swarm.text("NodeID");
         if (status.manager()) {
             return new SurvivorState(
-                    nodeId, status, StateDownload.current(api), options.isGiven() ? options.ask(terminal) : null);
+                    nodeId,
+                    status,
+                    StateDownload.current(api),
+                    credentials.namesRepository() ? credentials.repository() : null);
         }
-        StateBackup shared = options.isGiven() ? null : shared(api, terminal, options.passwordFile());
+        StateBackup shared = credentials.namesRepository() ? null : shared(api, credentials);
         if (shared != null) {
             return new SurvivorState(nodeId, status, ArrivedProjects.apply(api, shared, nodeId, status), null);
-        } else if (!options.isGiven()) {
-            terminal.out().println("This worker has no copy of the cluster state, so it needs a backup.");
+        } else if (!credentials.namesRepository()) {
+            console.say("This worker has no copy of the cluster state, so it needs a backup.");
         }
-        RepositoryAccess repository = options.ask(terminal);
+        RepositoryAccess repository = credentials.repository();
         installer.install();
         StateBackup saved = StateDownload.fromRepository(api, repository, status.clusterId(), null);
         return new SurvivorState(nodeId, status, ArrivedProjects.apply(api, saved, nodeId, status), repository);
@@ -71,15 +80,14 @@ record SurvivorState(
         }
     }
 
-    private static @Nullable StateBackup shared(ApiClient api, CommandContext terminal, @Nullable Path passwordFile)
-            throws IOException {
+    private static @Nullable StateBackup shared(ApiClient api, Credentials credentials) throws IOException {
         StateSharing.Copy copy = api.find(TakeoverRoutes.STATE.at());
         if (copy == null) {
             return null;
         }
         byte[] identity = new AgeFile(copy.lockedIdentity().toByteArray())
-                .decrypt(List.of(new AgePassphrase(
-                        password(terminal, passwordFile).strip(), AgePassphrase.WORK_FACTOR_DEFAULT)));
+                .decrypt(List.of(
+                        new AgePassphrase(credentials.sharingPassword().strip(), AgePassphrase.WORK_FACTOR_DEFAULT)));
         if (identity == null) {
             throw new IOException("wrong password; use the one of the last \"skep app protect --share-state\", or take"
                     + " the cluster state from a backup with --repository");
@@ -90,19 +98,5 @@ record SurvivorState(
             throw new IOException("this node's copy of the cluster state has another key; use --repository");
         }
         return StateBackup.decode(new ByteArrayInputStream(content));
-    }
-
-    private static String password(CommandContext terminal, @Nullable Path file) throws IOException {
-        String given = SecretInput.passphrase(file, terminal);
-        try {
-            return given != null
-                    ? given
-                    : new String(terminal.secrets().prompt("Password of the shared cluster state"));
-        } catch (CredentialException e) {
-            throw new IOException(
-                    "this node's copy of the cluster state needs the password of --share-state; use --password-file FILE, set "
-                            + SecretInput.PASSPHRASE_VARIABLE + ", or run this in a terminal",
-                    e);
-        }
     }
 }

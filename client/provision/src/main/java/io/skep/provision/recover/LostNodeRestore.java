@@ -1,7 +1,4 @@
-package io.skep.cli.backup;
-
-import static io.skep.cli.engine.JsonFields.printable;
-import static io.skep.cli.engine.JsonFields.text;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.app.AppRoutes;
@@ -13,8 +10,6 @@ import io.skep.apitypes.backup.VolumeRestoreReport;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeOwnership;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.ResponseText;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
@@ -42,7 +37,7 @@ final class LostNodeRestore {
     private static final int LABEL_ATTEMPTS_MAX = 5;
 
     private final ApiClient api;
-    private final CommandContext terminal;
+    private final RecoveryConsole console;
     private final Map<String, String> replacements;
     private final Scope scope;
     private final ExistingData existing;
@@ -60,7 +55,7 @@ final class LostNodeRestore {
     /** A node as the API lists it. */
     private record Member(JsonView json) {
         String id() {
-            return text(json, "ID");
+            return json.text("ID");
         }
 
         String name() {
@@ -114,14 +109,14 @@ final class LostNodeRestore {
     /** @param replacements the new nodes' names or IDs, by the lost nodes' IDs; other nodes are matched by host name */
     LostNodeRestore(
             ApiClient api,
-            CommandContext terminal,
+            RecoveryConsole console,
             Map<String, String> replacements,
             Scope scope,
             ExistingData existing,
             @Nullable Instant at)
             throws IOException {
         this.api = api;
-        this.terminal = terminal;
+        this.console = console;
         this.replacements = replacements;
         this.scope = scope;
         this.existing = existing;
@@ -189,18 +184,16 @@ final class LostNodeRestore {
             RestoredParts result = api.call(BackupRoutes.RESTORE_DIRECTORY
                     .at(app.name())
                     .withBody(new RestoredParts.FileRequest(node.id(), at == null ? "" : at.toString())));
-            result.restored().forEach(path -> say("Restored " + path + " on node " + node.name() + "."));
-            ResponseText.printWarnings(terminal, result.warnings());
+            result.restored().forEach(path -> console.say("Restored " + path + " on node " + node.name() + "."));
+            result.warnings().forEach(console::warn);
         } catch (IOException e) {
             warnAboutDirectory(app, String.valueOf(e.getMessage()));
         }
     }
 
     private void warnAboutDirectory(BackupOverview.App app, String cause) {
-        ResponseText.printWarnings(
-                terminal,
-                List.of("the files in " + app.directory() + " are not restored: " + cause
-                        + "; fix that, and run this command again"));
+        console.warn("the files in " + app.directory() + " are not restored: " + cause
+                + "; fix that, and run this command again");
     }
 
     private static boolean isPinned(VolumeDetails volume) {
@@ -221,7 +214,7 @@ final class LostNodeRestore {
             try {
                 var _ = api.download(ApiRequest.post(
                         "/nodes/" + nodeId + "/update?version=" + node.json().number("Version", "Index"), spec));
-                say("Gave node " + node.name() + " the labels of the lost node " + lost.name() + ".");
+                console.say("Gave node " + node.name() + " the labels of the lost node " + lost.name() + ".");
                 return;
             } catch (ApiStatusException e) {
                 // The version of a newly joined node changes often, so retry on a conflict.
@@ -233,12 +226,12 @@ final class LostNodeRestore {
     }
 
     private void restore(VolumeDetails volume, Member lost, Member node, List<Member> nodes) {
-        String name = printable(volume.name());
+        String name = volume.name();
         List<String> hostPath = List.of(volume.hostPath(), lost.id(), node.id());
         try {
             if (restoredPaths.contains(hostPath)) {
                 var _ = api.call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
-                say("Volume " + name + " uses the same restored path.");
+                console.say("Volume " + name + " uses the same restored path.");
                 return;
             }
             String standbyId =
@@ -260,21 +253,20 @@ final class LostNodeRestore {
                     && existing.keeps(
                             node.name(), List.of(volume.hostPath().isEmpty() ? "volume " + name : volume.hostPath()))) {
                 var _ = api.call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
-                say("Volume " + name + " keeps the data that node " + node.name() + " has.");
+                console.say("Volume " + name + " keeps the data that node " + node.name() + " has.");
                 return;
             }
             VolumeRestoreReport response = api.call(BackupRoutes.RESTORE_VOLUME
                     .at(name)
                     .withBody(new VolumeRestoreReport.Request(node.id(), at == null ? "" : at.toString(), "")));
-            say("Restored volume " + name + " on node " + node.name() + " from "
-                    + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
-            ResponseText.printWarnings(terminal, response.warnings());
+            console.restored("volume " + name + " on node " + node.name(), response.snapshot(), response.time());
+            response.warnings().forEach(console::warn);
             if (!volume.hostPath().isEmpty()) {
                 restoredPaths.add(hostPath);
             }
         } catch (IOException e) {
             failedVolumes.add(name);
-            terminal.err().println("WARNING: volume " + name + " is not restored: " + printable(e.getMessage()));
+            console.warn("volume " + name + " is not restored: " + e.getMessage());
         }
     }
 
@@ -290,10 +282,10 @@ final class LostNodeRestore {
         }
         List<String> left = new ArrayList<>();
         for (VolumeDetails volume : volumes()) {
-            String name = printable(volume.name());
+            String name = volume.name();
             String owner = volume.ownerId();
             if (volume.kind() == VolumeDetails.Kind.SHARED) {
-                say("Volume " + name + " is shared"
+                console.say("Volume " + name + " is shared"
                         + (scope.occasion() == Occasion.REHEARSAL
                                 ? ", so a rehearsal does not restore it."
                                 : ". If its file system was lost too, run: skep volume restore " + name
@@ -301,17 +293,12 @@ final class LostNodeRestore {
             } else if (isPinned(volume)
                     && !owner.isEmpty()
                     && nodes.stream().noneMatch(node -> node.id().equals(owner) && node.isReady())) {
-                left.add(name + (failedVolumes.contains(name) ? "" : " (of node " + printable(volume.node()) + ")"));
+                left.add(name + (failedVolumes.contains(name) ? "" : " (of node " + volume.node() + ")"));
             }
         }
         if (!left.isEmpty()) {
             throw new IOException("the cluster is restored, but not these volumes: " + String.join(", ", left)
                     + "; fix the cause, join their nodes or name others with --replace, and run this command again");
         }
-    }
-
-    private void say(String line) {
-        terminal.out().println(printable(line));
-        terminal.out().flush();
     }
 }

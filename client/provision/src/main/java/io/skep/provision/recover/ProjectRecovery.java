@@ -1,10 +1,7 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.BackupRoutes;
-import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.JsonFields;
-import io.skep.cli.engine.ResponseText;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
 import io.skep.wire.ProjectBackup;
@@ -20,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Restores the projects of lost nodes from their backups, on other nodes. */
 final class ProjectRecovery {
     private final ApiClient api;
-    private final CommandContext terminal;
+    private final RecoveryConsole console;
     private final @Nullable Instant at;
     private final Map<String, String> failures;
     private final Map<ProjectBackup, String> projects = new LinkedHashMap<>();
@@ -28,9 +25,9 @@ final class ProjectRecovery {
     private final Set<String> restoredProjects = new HashSet<>();
 
     /** @param failures receives why projects are not restored, by name */
-    ProjectRecovery(ApiClient api, CommandContext terminal, @Nullable Instant at, Map<String, String> failures) {
+    ProjectRecovery(ApiClient api, RecoveryConsole console, @Nullable Instant at, Map<String, String> failures) {
         this.api = api;
-        this.terminal = terminal;
+        this.console = console;
         this.at = at;
         this.failures = failures;
     }
@@ -74,15 +71,12 @@ final class ProjectRecovery {
     private boolean restore(ProjectBackup project, String nodeId, boolean keepExisting) throws IOException {
         try {
             AppRestoreReport report = send(project, nodeId, keepExisting, false);
-            say("Restored project " + report.app() + " from "
-                    + ResponseText.describeSnapshot(report.snapshot(), report.time()) + ".");
+            console.restored("project " + report.app(), report.snapshot(), report.time());
             // The plan has listed what the backup lacks.
-            ResponseText.printWarnings(
-                    terminal,
-                    report.outcome().warnings().stream()
-                            .filter(warning -> project.getOmissionsList().stream()
-                                    .noneMatch(omission -> warning.endsWith(omission.getText())))
-                            .toList());
+            report.outcome().warnings().stream()
+                    .filter(warning -> project.getOmissionsList().stream()
+                            .noneMatch(omission -> warning.endsWith(omission.getText())))
+                    .forEach(console::warn);
             failures.remove(project.getName());
             restoredProjects.add(project.getName());
             if (!report.outcome().silent().isEmpty()) {
@@ -107,10 +101,5 @@ final class ProjectRecovery {
                         nodeId,
                         keepExisting,
                         dryRun)));
-    }
-
-    private void say(String line) {
-        terminal.out().println(JsonFields.printable(line));
-        terminal.out().flush();
     }
 }

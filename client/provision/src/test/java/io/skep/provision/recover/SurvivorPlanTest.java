@@ -1,12 +1,12 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.backup.SurvivorStatus;
 import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
 import io.skep.backup.file.StateBackup;
-import io.skep.cli.backup.SurvivorPlan.Source;
 import io.skep.common.Times;
+import io.skep.provision.recover.SurvivorPlan.Source;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -101,7 +101,8 @@ final class SurvivorPlanTest {
         assertThat(volumes(plan, Source.COPY)).containsExactly("shop_db", "shop_uploads");
         assertThat(volumes(plan, Source.BACKUP)).containsExactly("mail_boxes", "wiki_pages");
         assertThat(plan.blockedApps()).containsExactly("cache");
-        assertThat(plan.lines()).contains("cache has data without a copy or a backup, and waits for its node.");
+        assertThat(plan.summary().notes())
+                .contains("cache has data without a copy or a backup, and waits for its node.");
     }
 
     @Test
@@ -110,7 +111,8 @@ final class SurvivorPlanTest {
 
         SurvivorPlan plan = plan(new KeptCopy("shop", "shop_db", "/copies/shop_db", at("17:30")));
 
-        assertThat(plan.lines()).anyMatch(line -> line.matches("shop +shop_db +copy on elm +.*T17:30:00Z"));
+        assertThat(plan.summary().table())
+                .contains(List.of("shop", "shop_db", "copy on elm", "the writes since 2027-01-02T17:30:00Z"));
         CompleteCopy copy = Objects.requireNonNull(
                         plan.backup().state().volumes().get("shop_db"))
                 .getPeriodic()
@@ -126,7 +128,8 @@ final class SurvivorPlanTest {
         SurvivorPlan plan = plan(new KeptCopy("later", "shop_db", "/copies/shop_db", at("17:30")));
 
         assertThat(volumes(plan, Source.BACKUP)).containsExactly("shop_db");
-        assertThat(plan.lines()).anyMatch(line -> line.contains("17:30") && line.endsWith("stays in /copies/shop_db."));
+        assertThat(plan.summary().notes())
+                .anyMatch(line -> line.contains("17:30") && line.endsWith("stays in /copies/shop_db."));
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.apitypes.backup.RestoredState;
@@ -6,24 +6,17 @@ import io.skep.apitypes.backup.SurvivorStatus;
 import io.skep.apitypes.backup.TakeoverRoutes;
 import io.skep.apitypes.volume.VolumeOwnership;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.cli.backup.SurvivorPlan.Part;
-import io.skep.cli.backup.SurvivorPlan.Source;
-import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.Confirmation;
-import io.skep.cli.engine.JsonFields;
-import io.skep.cli.engine.ResponseText;
-import io.skep.cli.protect.ProtectedApp;
-import io.skep.cli.volume.PeriodicProgress;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;
+import io.skep.provision.recover.SurvivorPlan.Part;
+import io.skep.provision.recover.SurvivorPlan.Source;
 import io.skep.wire.ProjectBackup;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -35,14 +28,14 @@ import org.jspecify.annotations.Nullable;
  * The steps of {@code skep recover} on a node that has survived. Each acts on what the cluster reports, so a second run
  * continues the first.
  */
-final class SurvivorRecovery {
+public final class SurvivorRecovery {
     private static final Duration POLL_PERIOD = Duration.ofMillis(500);
 
     /** How long a standby has to register with the new manager, and to report that it can run the tasks. */
     private static final Duration STANDBY_TIMEOUT = Duration.ofMinutes(1);
 
     private final ApiClient api;
-    private final CommandContext terminal;
+    private final RecoveryConsole console;
     private final SurvivorPlan plan;
     private final SurvivorState survivor;
 
@@ -52,34 +45,14 @@ final class SurvivorRecovery {
     /** The projects that have failed over, each with the ID of its new node. */
     private final Map<String, String> arriving = new TreeMap<>();
 
-    SurvivorRecovery(ApiClient api, CommandContext terminal, SurvivorPlan plan, SurvivorState survivor) {
+    public SurvivorRecovery(ApiClient api, RecoveryConsole console, SurvivorPlan plan, SurvivorState survivor) {
         this.api = api;
-        this.terminal = terminal;
+        this.console = console;
         this.plan = plan;
         this.survivor = survivor;
     }
 
-    /** Silence proves nothing, so {@code --yes} alone is not enough. */
-    void confirm(boolean nodeIsOff, boolean confirmed) throws IOException {
-        String names = JsonFields.printable(plan.lostNames());
-        if (survivor.status().quorum() && !plan.movesData()) {
-            // An earlier run has moved everything.
-            return;
-        } else if (nodeIsOff) {
-            if (!confirmed) {
-                Confirmation.require(terminal, "nothing has changed");
-            }
-        } else if (!Confirmation.answer(
-                        terminal,
-                        "A machine that is only cut off keeps running its apps. Switch off " + names
-                                + ", and type \"off\": ")
-                .equalsIgnoreCase("off")) {
-            throw new IOException("not confirmed, and nothing has changed; switch off " + names
-                    + ", and in a script use --node-is-off");
-        }
-    }
-
-    void run(String advertiseAddress, ExistingData existing, Duration timeout)
+    public void run(String advertiseAddress, ExistingData existing, Duration timeout)
             throws IOException, InterruptedException {
         RepositoryAccess named = survivor.repository();
         if (named != null && survivor.status().manager()) {
@@ -110,7 +83,7 @@ final class SurvivorRecovery {
                         .withQuery(new SurvivorStatus.Query(advertiseAddress))
                         .uri(),
                 plan.backup().encode());
-        say("This node has taken over, and is now the only manager.");
+        console.say("This node has taken over, and is now the only manager.");
     }
 
     /**
@@ -121,24 +94,23 @@ final class SurvivorRecovery {
      */
     private void loadFromRepository(@Nullable RepositoryAccess repository) {
         ClusterRestore restore = new ClusterRestore(
-                api, terminal, new RestoredState.Query(false, false, false, "", "", "", ""), plan.backup(), repository);
+                api, console, new RestoredState.Query(false, false, false, "", "", "", ""), plan.backup(), repository);
         restore.restoreImages();
         try {
             restore.finish();
         } catch (IOException e) {
-            ResponseText.printWarnings(terminal, List.of(String.valueOf(e.getMessage())));
+            console.warn(String.valueOf(e.getMessage()));
         }
     }
 
     private void useCopies(Duration timeout) throws IOException, InterruptedException {
         AppAnswers.awaitReady(api, survivor.nodeId(), timeout);
-        PeriodicProgress progress = new PeriodicProgress(terminal, () -> api);
         for (Part part : plan.parts(Source.COPY)) {
             String volume = part.volumes().getFirst().getName();
             try {
                 beginFailover(volume, part.holderId());
-                progress.awaitTakeover(volume, plan.nodeName(part.holderId()));
-                say("Failed over "
+                console.awaitFailover(api, volume, plan.nodeName(part.holderId()));
+                console.say("Failed over "
                         + part.volumes().stream()
                                 .map(SurvivorPlan::source)
                                 .distinct()
@@ -185,12 +157,12 @@ final class SurvivorRecovery {
         Map<ProjectBackup, String> targets = new LinkedHashMap<>();
         plan.parts(Source.BACKUP)
                 .forEach(part -> part.projects().forEach(project -> targets.put(project, survivor.nodeId())));
-        ProjectRecovery projects = new ProjectRecovery(api, terminal, null, failures);
+        ProjectRecovery projects = new ProjectRecovery(api, console, null, failures);
         projects.prepare(targets, existing);
         try {
             LostNodeRestore restore = new LostNodeRestore(
                     api,
-                    terminal,
+                    console,
                     replacements,
                     LostNodeRestore.Scope.ofTakeover(plan::includes, volumes),
                     existing,
@@ -209,7 +181,7 @@ final class SurvivorRecovery {
         Set<String> blocked = plan.blockedApps();
         for (Map.Entry<String, String> project : arriving.entrySet()) {
             try {
-                ProtectedApp.awaitProject(terminal, api, project.getKey(), project.getValue());
+                console.awaitProject(api, project.getKey(), project.getValue());
             } catch (ApiExchange.UnreachableException e) {
                 throw e;
             } catch (IOException e) {
@@ -221,24 +193,19 @@ final class SurvivorRecovery {
                     new AppAnswers(api, app -> plan.includes(app) && !blocked.contains(app), _ -> false, Set.of())
                             .await(timeout));
         }
-        failures.forEach((app, reason) -> terminal.err().println("  " + JsonFields.printable(app + ": " + reason)));
+        failures.forEach(console::failure);
         if (!failures.isEmpty()) {
             throw new IOException("not all apps answer; fix the causes above, and run this command again");
         }
         if (blocked.isEmpty() || plan.movesData()) {
-            say("The recovered apps answer.");
+            console.say("The recovered apps answer.");
         }
         if (!blocked.isEmpty()) {
-            say("The data of " + String.join(", ", blocked)
+            console.say("The data of " + String.join(", ", blocked)
                     + " has not been recovered. To see whether you must choose it, run: skep status");
         }
         if (!plan.parts(Source.COPY).isEmpty()) {
-            say("When its node is back, take an app that has failed over home with: skep app failback NAME");
+            console.say("When its node is back, take an app that has failed over home with: skep app failback NAME");
         }
-    }
-
-    private void say(String line) {
-        terminal.out().println(JsonFields.printable(line));
-        terminal.out().flush();
     }
 }

@@ -1,7 +1,7 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
-import static io.skep.cli.engine.JsonFields.printable;
-
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
 import io.skep.apitypes.backup.BackupConfiguration;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.RepositoryAccess;
@@ -10,9 +10,6 @@ import io.skep.apitypes.backup.RestoredSnapshot;
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.apitypes.backup.StateBackupRoutes;
 import io.skep.backup.file.StateBackup;
-import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.ResponseText;
-import io.skep.cli.registry.RegistryRestoreCommand;
 import io.skep.common.image.UpdatedImages;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
@@ -27,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes a node the only manager of a saved cluster, with the images, shipped files and registry that its stacks need.
  */
-final class ClusterRestore {
+public final class ClusterRestore {
     private final ApiClient api;
-    private final CommandContext terminal;
+    private final RecoveryConsole console;
     private final RestoredState.Query query;
     private final StateBackup backup;
     private final @Nullable RepositoryAccess repository;
@@ -37,12 +34,12 @@ final class ClusterRestore {
     /** @param repository null for a backup from a file */
     ClusterRestore(
             ApiClient api,
-            CommandContext terminal,
+            RecoveryConsole console,
             RestoredState.Query query,
             StateBackup backup,
             @Nullable RepositoryAccess repository) {
         this.api = api;
-        this.terminal = terminal;
+        this.console = console;
         this.query = query;
         this.backup = backup;
         this.repository = repository;
@@ -64,25 +61,24 @@ final class ClusterRestore {
     }
 
     /** Sends the state, and returns the response as JSON. */
-    JsonView upload() throws IOException {
+    public JsonView upload() throws IOException {
         return api.upload(StateBackupRoutes.RESTORE.at().withQuery(query).uri(), backup.encode());
     }
 
     /** Restores the state or, in a dry run, only lists the changes. */
-    void run() throws IOException {
+    public void run() throws IOException {
         if (!query.dryRun()) {
             // Before the state, whose tasks start at once.
             restoreImages();
         }
         RestoredState result = StateBackupRoutes.RESTORE.response().read(upload());
-        result.changes().forEach(line -> terminal.out().println("  " + printable(line)));
-        ResponseText.printWarnings(terminal, result.warnings());
+        result.changes().forEach(console::detail);
+        result.warnings().forEach(console::warn);
         if (query.dryRun()) {
-            terminal.out().println("Dry run: nothing was changed.");
+            console.say("Dry run: nothing was changed.");
         } else {
-            terminal.out()
-                    .println("Restored. This node (" + printable(result.nodeId()) + ") is now the only manager"
-                            + (query.rehearsal() ? " of a rehearsal." : "."));
+            console.say("Restored. This node (" + result.nodeId() + ") is now the only manager"
+                    + (query.rehearsal() ? " of a rehearsal." : "."));
             finish();
         }
     }
@@ -104,14 +100,11 @@ final class ClusterRestore {
             RestoredParts result = api.call(BackupRoutes.RESTORE_IMAGES
                     .at()
                     .withBody(new RestoredParts.ImageRequest(access, images, query.rehearsal())));
-            result.restored()
-                    .forEach(image -> terminal.out()
-                            .println("Restored image " + printable(UpdatedImages.shortName(image)) + "."));
-            ResponseText.printWarnings(terminal, result.warnings());
+            result.restored().forEach(image -> console.say("Restored image " + UpdatedImages.shortName(image) + "."));
+            result.warnings().forEach(console::warn);
         } catch (IOException e) {
-            terminal.err()
-                    .println("WARNING: the images that no registry has are not restored: " + printable(e.getMessage())
-                            + "; run this command again");
+            console.warn(
+                    "the images that no registry has are not restored: " + e.getMessage() + "; run this command again");
         }
     }
 
@@ -131,24 +124,25 @@ final class ClusterRestore {
             return;
         }
         try {
-            RestoredSnapshot response = api.call(BackupRoutes.RESTORE_SHIPPED_FILES
-                    .at()
-                    .withBody(new RestoredSnapshot.Request(backup.createdAt().toString())));
-            terminal.out()
-                    .println("Restored the shipped files from "
-                            + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
-            ResponseText.printWarnings(terminal, response.warnings());
+            restore(BackupRoutes.RESTORE_SHIPPED_FILES, "the shipped files");
         } catch (IOException e) {
             warnAboutFiles(String.valueOf(e.getMessage()));
         }
     }
 
+    private void restore(ApiRoute<None, RestoredSnapshot.Request, RestoredSnapshot> route, String what)
+            throws IOException {
+        RestoredSnapshot response = api.call(route.at()
+                .withBody(new RestoredSnapshot.Request(backup.createdAt().toString())));
+        console.restored(what, response.snapshot(), response.time());
+        response.warnings().forEach(console::warn);
+    }
+
     private void warnAboutFiles(String cause) {
         Set<StackFileTree> trees = StackFileTree.required(backup.state());
         if (!trees.isEmpty()) {
-            terminal.err()
-                    .println("WARNING: the shipped files of " + StackFileTree.stacks(trees) + " are not restored: "
-                            + cause + "; run \"skep stack deploy\" again to upload them");
+            console.warn("the shipped files of " + StackFileTree.stacks(trees) + " are not restored: " + cause
+                    + "; run \"skep stack deploy\" again to upload them");
         }
     }
 
@@ -167,7 +161,7 @@ final class ClusterRestore {
             }
             restoreFiles();
             if (backup.state().registryImages().size() > 0) {
-                RegistryRestoreCommand.restore(api, terminal, backup.createdAt());
+                restore(BackupRoutes.RESTORE_REGISTRY, "the registry's images");
             }
         } catch (IOException e) {
             throw new IOException(

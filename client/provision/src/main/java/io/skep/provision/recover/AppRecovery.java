@@ -1,9 +1,7 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.backup.file.StateBackup;
-import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.JsonFields;
 import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
@@ -37,7 +35,7 @@ final class AppRecovery {
     private static final Duration RECONNECT_TIME = Duration.ofSeconds(30);
 
     private final ApiClient api;
-    private final CommandContext terminal;
+    private final RecoveryConsole console;
     private final RecoveryPlan plan;
     private final ExistingData existing;
     private final @Nullable Instant at;
@@ -50,9 +48,9 @@ final class AppRecovery {
     private final Set<String> restoredProjects = new HashSet<>();
 
     AppRecovery(
-            ApiClient api, CommandContext terminal, RecoveryPlan plan, ExistingData existing, @Nullable Instant at) {
+            ApiClient api, RecoveryConsole console, RecoveryPlan plan, ExistingData existing, @Nullable Instant at) {
         this.api = api;
-        this.terminal = terminal;
+        this.console = console;
         this.plan = plan;
         this.existing = existing;
         this.at = at;
@@ -64,7 +62,7 @@ final class AppRecovery {
         awaitSurvivors();
         Map<String, String> replacements = plan.replacements(self);
         LostNodeRestore stacks = new LostNodeRestore(
-                api, terminal, replacements, LostNodeRestore.Scope.ofRestore(api, plan), existing, at);
+                api, console, replacements, LostNodeRestore.Scope.ofRestore(api, plan), existing, at);
 
         long start = System.nanoTime();
         Set<String> joined;
@@ -92,16 +90,19 @@ final class AppRecovery {
                             restoredProjects)
                     .await(timeouts.apps()));
         }
-        failures.forEach((app, reason) -> terminal.err().println("  " + JsonFields.printable(app + ": " + reason)));
+        failures.forEach(console::failure);
         if (!failures.isEmpty()) {
             throw new IOException(
                     "the cluster is restored, but not all of its apps answer; fix the causes above, and run this command again");
         }
         if (plan.isPartial()) {
-            say("The chosen apps answer. Run this command without --app for the others.");
+            console.say("The chosen apps answer. Run this command without --app for the others.");
         } else {
             removeReplaced(stacks.replacedIds());
-            say(plan.isRehearsal() ? "The apps that a rehearsal can run answer." : "All apps in the backup answer.");
+            console.say(
+                    plan.isRehearsal()
+                            ? "The apps that a rehearsal can run answer."
+                            : "All apps in the backup answer.");
         }
     }
 
@@ -115,7 +116,7 @@ final class AppRecovery {
     /** A volume may have moved to a surviving worker since the backup, and no older data must take its place. */
     private void awaitSurvivors() throws IOException, InterruptedException {
         if (plan.backup().state().volumes().size() > 0 && !nodeIds("unknown").isEmpty()) {
-            say("Waiting for the workers that have survived, which may have newer data.");
+            console.say("Waiting for the workers that have survived, which may have newer data.");
             var _ = PollLoop.every(POLL_PERIOD)
                     .until(attempt -> Optional.of(nodeIds("unknown"))
                             .filter(silent -> silent.isEmpty()
@@ -127,7 +128,7 @@ final class AppRecovery {
     private boolean awaitJoin(Set<String> joined, Set<String> awaited, Duration timeout)
             throws IOException, InterruptedException {
         if (timeout.isPositive()) {
-            say("Waiting for " + String.join(", ", awaited) + " to join; see: skep swarm join-token worker");
+            console.say("Waiting for " + String.join(", ", awaited) + " to join; see: skep swarm join-token worker");
         }
         return PollLoop.every(POLL_PERIOD)
                 .until(attempt -> Optional.of(!nodeIds("ready").equals(joined))
@@ -165,7 +166,7 @@ final class AppRecovery {
         }
 
         // Before anything is written, because apps may share data.
-        ProjectRecovery projects = new ProjectRecovery(api, terminal, at, failures);
+        ProjectRecovery projects = new ProjectRecovery(api, console, at, failures);
         projects.prepare(targets, existing);
         try {
             awaited.addAll(stacks.replaceJoined());
@@ -184,7 +185,8 @@ final class AppRecovery {
                         .contains(RestoredState.REHEARSAL_CONSTRAINT))
                 .map(spec -> spec.texts("Labels").getOrDefault(StackLabels.NAMESPACE, spec.text("Name")))
                 .collect(Collectors.toCollection(TreeSet::new));
-        apps.forEach(app -> say(app + " is not tried, because it shares storage or an address with the real cluster."));
+        apps.forEach(app ->
+                console.say(app + " is not tried, because it shares storage or an address with the real cluster."));
         return apps;
     }
 
@@ -199,12 +201,7 @@ final class AppRecovery {
             }
         }
         if (!others.isEmpty()) {
-            say("Remove the replaced nodes with: skep node rm " + String.join(" ", others));
+            console.say("Remove the replaced nodes with: skep node rm " + String.join(" ", others));
         }
-    }
-
-    private void say(String line) {
-        terminal.out().println(JsonFields.printable(line));
-        terminal.out().flush();
     }
 }

@@ -1,4 +1,4 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.RepositoryAccess;
@@ -18,10 +18,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Fetches a cluster's state, with its secrets, from a manager or through any node from a repository. */
-final class StateDownload {
+public final class StateDownload {
     private StateDownload() {}
 
-    static byte[] currentBytes(ApiClient manager) throws IOException {
+    public static byte[] currentBytes(ApiClient manager) throws IOException {
         AgePrivateKey transportKey = AgePrivateKey.generate();
         StateBackupRequest request =
                 new StateBackupRequest(List.of(transportKey.publicKey().text()));
@@ -34,12 +34,12 @@ final class StateDownload {
         return content;
     }
 
-    static StateBackup current(ApiClient manager) throws IOException {
+    public static StateBackup current(ApiClient manager) throws IOException {
         return StateBackup.decode(new ByteArrayInputStream(currentBytes(manager)));
     }
 
-    /** @param clusterId empty if the repository has only one cluster */
-    static StateBackup fromRepository(
+    /** Reads the last state up to a time. The cluster's ID may be empty if the repository has only one cluster. */
+    public static StateBackup fromRepository(
             ApiClient node, RepositoryAccess repository, String clusterId, @Nullable Instant at) throws IOException {
         StateFetchRequest request = new StateFetchRequest(repository, clusterId, at == null ? "" : at.toString());
         byte[] encrypted =

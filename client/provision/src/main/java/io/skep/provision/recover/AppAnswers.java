@@ -1,4 +1,4 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import io.skep.apitypes.app.AppRoutes;
 import io.skep.apitypes.app.AppSummary;

@@ -1,10 +1,9 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
 import com.google.protobuf.Timestamp;
 import io.skep.backup.file.StateBackup;
-import io.skep.cli.backup.RecoveryRequest.Replacement;
-import io.skep.cli.command.TextTable;
 import io.skep.common.label.StackLabels;
+import io.skep.provision.recover.RecoveryRequest.Replacement;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;
@@ -183,7 +182,7 @@ final class RecoveryPlan {
                 .toList();
     }
 
-    List<String> lines() {
+    RecoverySummary summary() {
         List<List<String>> rows = new ArrayList<>(List.of(List.of("APP", "KIND", "BACKED UP", "DIRECTORY")));
         List<String> notes = new ArrayList<>();
         for (AppBackup app : backups().getAppsList()) {
@@ -217,20 +216,15 @@ final class RecoveryPlan {
             notes.add("A rehearsal runs no project; try each on the real cluster with: skep backup drill NAME");
         }
 
-        List<String> lines = new ArrayList<>(List.of("Backup of " + backup.origin(), ""));
-        if (rows.size() > 1) {
-            lines.addAll(TextTable.lines(rows));
-            lines.add("");
-        }
-        lines.addAll(notes);
         successors.forEach(
-                (node, successor) -> lines.add(successor + " replaces node " + DisplayFormat.name(node) + "."));
+                (node, successor) -> notes.add(successor + " replaces node " + DisplayFormat.name(node) + "."));
         if (!lost.isEmpty()) {
-            lines.add("This machine replaces " + (lost.size() == 1 ? "node " : "the nodes ")
+            notes.add("This machine replaces " + (lost.size() == 1 ? "node " : "the nodes ")
                     + lost.stream().map(DisplayFormat::name).collect(Collectors.joining(", "))
                     + (isPartial() ? ", for now only with " + String.join(", ", selected) : "") + ".");
         }
-        return lines;
+        return new RecoverySummary(
+                List.of("Backup of " + backup.origin(), ""), rows.size() == 1 ? List.of() : rows, notes);
     }
 
     /** Returns the lost nodes' projects that have no backup. */

@@ -1,36 +1,31 @@
-package io.skep.cli.backup;
+package io.skep.provision.recover;
 
-import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.Confirmation;
-import io.skep.cli.engine.JsonFields;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What {@code skep recover} does with data that a new node has already. It asks at most once. */
-final class ExistingData {
+public final class ExistingData {
     /** The values of {@code --existing}. */
-    enum Choice {
+    public enum Choice {
         KEEP,
         REPLACE
     }
 
-    private final CommandContext terminal;
+    private final RecoveryConsole console;
     private @Nullable Choice choice;
 
-    ExistingData(CommandContext terminal, @Nullable Choice choice) {
-        this.terminal = terminal;
+    public ExistingData(RecoveryConsole console, @Nullable Choice choice) {
+        this.console = console;
         this.choice = choice;
     }
 
     /** Returns whether these places keep their data. */
     boolean keeps(String node, List<String> places) throws IOException {
         if (choice == null) {
-            terminal.out()
-                    .println(JsonFields.printable("Node " + node + " already has " + String.join(", ", places)
-                            + ", which may be newer than the backup."));
-            String answer = Confirmation.answer(
-                    terminal, "Keep all such data, or replace it and keep it as old data? [keep/replace] ");
+            console.say("Node " + node + " already has " + String.join(", ", places)
+                    + ", which may be newer than the backup.");
+            String answer = console.ask("Keep all such data, or replace it and keep it as old data? [keep/replace] ");
             if (!answer.matches("(?i)k(eep)?|r(eplace)?")) {
                 throw new IOException("node " + node + " already has " + String.join(", ", places)
                         + "; choose with --existing keep or --existing replace");

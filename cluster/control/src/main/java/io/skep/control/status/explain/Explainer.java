@@ -4,12 +4,14 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.text.ShellWords;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.OlderNodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.service.job.JobRuns;
@@ -390,7 +392,9 @@ public final class Explainer {
                     name,
                     Finding.of(
                             FindingCode.NODE_UNAVAILABLE,
-                            "no manager receives its heartbeats",
+                            OlderNodes.isOlder(node)
+                                    ? SupportedReleases.refusal("it")
+                                    : "no manager receives its heartbeats",
                             new Hint(
                                     "on that node, check that the daemon is running"
                                             + " and can reach a manager on port 2377",

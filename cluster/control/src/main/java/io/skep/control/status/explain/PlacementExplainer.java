@@ -1,11 +1,13 @@
 package io.skep.control.status.explain;
 
 import io.skep.apitypes.finding.Hint;
+import io.skep.common.SupportedReleases;
 import io.skep.common.text.ByteSizes;
 import io.skep.common.text.EditDistance;
 import io.skep.common.text.ShellWords;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.OlderNodes;
 import io.skep.control.model.WindowsLimit;
 import io.skep.control.service.scheduler.NodeFilter;
 import io.skep.control.service.scheduler.NodeFilters;
@@ -117,7 +119,7 @@ final class PlacementExplainer {
     static String unavailable(Node node) {
         String state = switch (node.getStatus().getState()) {
             case READY -> "";
-            case DOWN -> "node is down";
+            case DOWN -> OlderNodes.isOlder(node) ? SupportedReleases.refusal("node is down: it") : "node is down";
             case DISCONNECTED -> "node is disconnected";
             default -> "node has not reconnected to a manager yet";
         };

@@ -17,6 +17,7 @@ import io.skep.wire.Task;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -138,11 +139,13 @@ final class KeptImageVolumesTest {
                 .setPlain(true)
                 .addServices(spec);
         run(command);
-        // The node pulls the new image first.
-        for (VolumeOperation pull : VolumeOperations.ofNode(shop.cluster.state(), "b")) {
+        // The nodes pull the new image first.
+        for (VolumeOperation pull : Stream.of("a", "b")
+                .flatMap(id -> VolumeOperations.ofNode(shop.cluster.state(), id).stream())
+                .toList()) {
             run(Command.newBuilder()
                     .setReportVolume(VolumeReport.newBuilder()
-                            .setNodeId("b")
+                            .setNodeId(pull.getNodeId())
                             .setStack(pull.getStack())
                             .setOperationId(pull.getId())
                             .setState(VolumeReport.State.SUCCEEDED)));

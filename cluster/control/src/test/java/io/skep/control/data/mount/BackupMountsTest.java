@@ -123,7 +123,7 @@ final class BackupMountsTest {
         assertThat(VolumeWarnings.of(cluster.state(), cluster.service(APP)))
                 .singleElement()
                 .asString()
-                .contains("on one node");
+                .contains("on one Skep node");
 
         cluster.changeLeader();
         cluster.update(APP, spec -> spec.getReplicatedBuilder().setReplicas(1));

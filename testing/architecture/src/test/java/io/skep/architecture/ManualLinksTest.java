@@ -75,7 +75,7 @@ class ManualLinksTest {
 
     private static List<Path> pages() {
         return Stream.concat(
-                        Stream.of("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md")
+                        Stream.of("README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md")
                                 .map(Checkout.ROOT::resolve),
                         Checkout.files(DOCS, ".md").stream())
                 .toList();

@@ -62,6 +62,10 @@ final class CommandSuggestions {
         CommandSpec command = failure.getCommandLine().getCommandSpec();
         String word =
                 failure.getUnmatched().isEmpty() ? "" : failure.getUnmatched().getFirst();
+        Optional<String> removed = RemovedCommands.describe(command, failure.getUnmatched());
+        if (removed.isPresent()) {
+            return removed;
+        }
         if (command.qualifiedName().matches("skep (up|down)")) {
             return Optional.of(command.qualifiedName()
                     + " is for a local test cluster, and takes no arguments; for a Compose project, use: skep "

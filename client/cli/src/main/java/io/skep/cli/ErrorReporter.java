@@ -76,6 +76,12 @@ final class ErrorReporter {
 
     /** Runs the parsed command. picocli reports only exceptions, and would leave an error to the JVM's stack trace. */
     int execute(CommandLine.ParseResult parsed) {
+        // With --help, picocli ignores unknown words, and would print the help of the group.
+        CommandLine last = parsed.asCommandLineList().getLast();
+        if (RemovedCommands.describe(last.getCommandSpec(), last.getUnmatchedArguments())
+                .isPresent()) {
+            throw new CommandLine.UnmatchedArgumentException(last, last.getUnmatchedArguments());
+        }
         try {
             return new CommandLine.RunLast().execute(parsed);
         } catch (LinkageError | VirtualMachineError | AssertionError e) {

@@ -32,14 +32,6 @@ class CliReferenceTest {
             Listings and reports take `--format json`, with the same exit codes as for text. `recover`, `node rebalance` and `rotate` take it
             with `--dry-run`.
 
-            These spellings also work, but the help does not list them:
-
-            | spelling | same as |
-            |---|---|
-            | `skep config explain` | `skep daemon config` |
-            | `skep rebalance` | `skep node rebalance` |
-            | `skep job ls --json` | `--format json` |
-
             `CliReferenceTest` generates this page from the commands' help texts.
             """;
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.Writer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -269,12 +268,18 @@ class CommandTreeTest {
     }
 
     @Test
-    void formerSpellingsAreHiddenAndRunTheSameCommand() {
-        Map.of("rebalance", "node rebalance", "config explain", "daemon config").forEach((former, current) -> {
-            CommandSpec command = parse(arguments(former));
-            assertThat(command.usageMessage().hidden()).isTrue();
-            assertThat(command.userObject())
-                    .hasSameClassAs(parse(arguments(current)).userObject());
+    void aRemovedCommandNamesItsSuccessorAlsoWithArgumentsOrHelp() {
+        RemovedCommands.SUCCESSORS.forEach((removed, successor) -> {
+            for (String more : List.of("", " shop --yes", " --help")) {
+                CliRun run = CliRun.of(removed.substring("skep ".length()) + more);
+                assertThat(run.err())
+                        .as(removed + more)
+                        .isEqualTo("skep: \"" + removed + "\" was removed; use \"" + successor + "\"\n");
+                assertThat(run.code()).isEqualTo(2);
+            }
+            assertThat(CliRun.of(successor.substring("skep ".length()) + " --help")
+                            .out())
+                    .startsWith("Usage: " + successor.replace(" --format json", ""));
         });
     }
 }

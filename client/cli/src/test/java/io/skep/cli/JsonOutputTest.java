@@ -61,7 +61,6 @@ class JsonOutputTest {
                         .isEqualTo(new CliRun(0, problems, ""));
                 assertThat(CliRun.of(host + command).code()).as(command).isZero();
             }
-            assertThat(CliRun.of(host + "job ls --json").out()).isEqualTo(problems);
         }
     }
 
@@ -88,7 +87,6 @@ class JsonOutputTest {
         assertThat(CliRun.of("daemon config --format json" + file).json().list("Settings"))
                 .map(setting -> setting.text("Key") + " " + setting.text("Value"))
                 .contains("labels a=b");
-        assertThat(CliRun.of("config explain" + file)).isEqualTo(CliRun.of("daemon config" + file));
     }
 
     @Test

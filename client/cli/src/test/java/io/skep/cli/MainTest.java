@@ -32,7 +32,7 @@ class MainTest {
         String name = "a\u009b" + Character.toString(0x202e);
         Path file = Files.writeString(directory.resolve("daemon.json"), "{\"labels\": [\"x=" + name + "\"]}");
 
-        assertThat(Main.run(terminal, "config", "explain", "--config-file=" + file))
+        assertThat(Main.run(terminal, "daemon", "config", "--config-file=" + file))
                 .isZero();
         assertThat(Main.run(terminal, name)).isEqualTo(2);
 

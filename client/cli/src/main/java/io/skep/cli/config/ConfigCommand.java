@@ -1,8 +1,6 @@
 package io.skep.cli.config;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.FormerSpelling;
-import io.skep.cli.daemon.DaemonConfigCommand;
 import io.skep.cli.secret.SecretCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -23,11 +21,7 @@ public final class ConfigCommand implements Runnable {
     private ConfigCommand() {}
 
     public static CommandLine commandLine(CommandContext terminal) {
-        return SecretCommand.withVersions(
-                new CommandLine(new ConfigCommand())
-                        .addSubcommand(FormerSpelling.of("explain", new DaemonConfigCommand(terminal))),
-                terminal,
-                "config");
+        return SecretCommand.withVersions(new CommandLine(new ConfigCommand()), terminal, "config");
     }
 
     @Override

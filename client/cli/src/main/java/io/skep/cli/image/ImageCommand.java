@@ -1,7 +1,7 @@
 package io.skep.cli.image;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.FormerSpelling;
+import io.skep.cli.command.DockerSpelling;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,12 +29,12 @@ public final class ImageCommand implements Runnable {
 
     /** Returns {@code image pull} under Docker's short name, which manuals use. */
     public static CommandLine asPull(CommandContext terminal) {
-        return FormerSpelling.of("pull", new ImagePullCommand(terminal));
+        return DockerSpelling.of("pull", new ImagePullCommand(terminal));
     }
 
     /** Does the same for {@code image ls}. */
     public static CommandLine asImages(CommandContext terminal) {
-        return FormerSpelling.of("images", new ImageListCommand(terminal));
+        return DockerSpelling.of("images", new ImageListCommand(terminal));
     }
 
     @Override

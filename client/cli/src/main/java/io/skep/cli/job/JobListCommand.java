@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code skep job ls}: lists jobs, or the runs of one. */
@@ -47,9 +46,6 @@ final class JobListCommand implements Callable<Integer> {
     @Parameters(arity = "0..1", paramLabel = "JOB", description = "Name or ID of a job")
     private @Nullable String name;
 
-    @Option(names = "--json", hidden = true, description = "Former spelling of --format json")
-    private boolean json;
-
     JobListCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -61,7 +57,7 @@ final class JobListCommand implements Callable<Integer> {
                         name == null
                                 ? JobRoutes.LIST.at()
                                 : JobRoutes.INSPECT.at(JobCommand.resolve(terminal, daemon.api(), name)));
-        if (json || format.isJson()) {
+        if (format.isJson()) {
             terminal.printJson(response);
         } else {
 

@@ -5,8 +5,8 @@ import static io.skep.cli.engine.JsonFields.printable;
 import io.skep.apitypes.status.NetworkCheckReport;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.DockerSpelling;
 import io.skep.cli.command.FormatOption;
-import io.skep.cli.command.FormerSpelling;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.json.JsonView;
@@ -48,9 +48,9 @@ public final class NetCommand implements Runnable {
 
     /** Returns the subcommands that Docker also has under its name for them, as manuals use it. */
     public static CommandLine asNetwork(CommandContext terminal) {
-        return FormerSpelling.of("network", new NetCommand())
-                .addSubcommand(FormerSpelling.of("create", new NetworkSubcommands.Create(terminal)))
-                .addSubcommand(FormerSpelling.of("rm", new NetworkSubcommands.Remove(terminal)));
+        return DockerSpelling.of("network", new NetCommand())
+                .addSubcommand(DockerSpelling.of("create", new NetworkSubcommands.Create(terminal)))
+                .addSubcommand(DockerSpelling.of("rm", new NetworkSubcommands.Remove(terminal)));
     }
 
     @Override

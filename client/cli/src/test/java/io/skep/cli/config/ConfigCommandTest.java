@@ -23,7 +23,7 @@ class ConfigCommandTest {
     @Test
     void explainPrintsValuesAndSources() throws Exception {
         Path file = Files.writeString(directory.resolve("daemon.json"), "{\"hosts\": [\"fd://\"], \"debug\": true}");
-        assertThat(skep("config", "explain", "--config-file", file.toString(), "-H", "fd://", "--label=a=b"))
+        assertThat(skep("daemon", "config", "--config-file", file.toString(), "-H", "fd://", "--label=a=b"))
                 .isZero();
         assertThat(out.toString())
                 .startsWith("configuration file: " + file)
@@ -36,12 +36,12 @@ class ConfigCommandTest {
     @Test
     void errorsAreOneLine() throws Exception {
         Path file = Files.writeString(directory.resolve("daemon.json"), "{\"userns-remap\": \"default\"}");
-        assertThat(skep("config", "explain", "--config-file=" + file)).isEqualTo(1);
+        assertThat(skep("daemon", "config", "--config-file=" + file)).isEqualTo(1);
         assertThat(err.toString())
                 .startsWith("skep: " + file + ":1:2: Skep does not support \"userns-remap\"")
                 .hasLineCount(1);
         err.getBuffer().setLength(0);
-        assertThat(skep("config", "explain", "--tlsverfy")).isEqualTo(2);
+        assertThat(skep("daemon", "config", "--tlsverfy")).isEqualTo(2);
         assertThat(err.toString()).isEqualTo("skep: unknown flag --tlsverfy; did you mean --tlsverify?\n");
     }
 

@@ -138,7 +138,7 @@ class ChangesUnderLoadTest {
         manager.docker("node", "update", "--availability", "active", drained.name())
                 .expect();
 
-        assertThat(manager.skep("rebalance").expect())
+        assertThat(manager.skep("node", "rebalance").expect())
                 .containsPattern("shop_web.2 +\\S+ +" + drained.name())
                 .endsWith("Rebalanced with 1 move.");
         assertThat(nodes())

@@ -43,6 +43,22 @@ class PackageOrderTest {
                 .isEmpty();
     }
 
+    /** Every other part of {@code control.data} builds on these packages. */
+    @Test
+    void theQueriesOnDataFormNoCycleOfClasses() {
+        List<Reference> references = GRAPH.references().stream()
+                .filter(each -> each.from().packageName().matches("io.skep.control.data(.mount|.volume)?"))
+                .toList();
+        Map<String, Set<String>> uses = references.stream()
+                .collect(groupingBy(
+                        each -> each.from().name(), mapping(each -> each.to().name(), toSet())));
+
+        assertThat(references)
+                .isNotEmpty()
+                .filteredOn(each -> reaches(uses, each.to().name(), each.from().name(), new HashSet<>()))
+                .isEmpty();
+    }
+
     @Test
     void groupsOfModulesUseOnlyLowerGroups() {
         assertThat(GRAPH.references())

@@ -12,8 +12,8 @@ import io.skep.control.data.replica.PeriodicCommands;
 import io.skep.control.data.replica.ReplicaCommands;
 import io.skep.control.data.replica.SupervisedRepair;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.data.volume.VolumeAdoption;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -148,7 +148,7 @@ final class VolumeCommands {
         transaction.put(
                 Kind.VOLUME,
                 command.getRelease().getMissingOn().equals(volume.getNodeId())
-                        ? VolumeRecords.withoutCopy(released, volume.getNodeId())
+                        ? VolumeCopies.withoutCopy(released, volume.getNodeId())
                         : released);
     }
 
@@ -197,7 +197,7 @@ final class VolumeCommands {
                     "the copy of volume " + volume.getName() + " on node " + DisplayFormat.name(node)
                             + " has expired and is being deleted");
         }
-        if (SharedVolumeRules.isShared(volume)) {
+        if (VolumeRecords.isShared(volume)) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
                     "volume " + volume.getName() + " is shared, so no node has a copy to adopt");
@@ -215,9 +215,9 @@ final class VolumeCommands {
         PeriodicCommands.removeCopies(transaction, require(transaction.state(), command), nodeId);
         VolumeRecord volume = require(transaction.state(), command);
         if (Replicas.hasReplicas(volume)) {
-            ReplicaCommands.removeKept(transaction, VolumeRecords.withoutCopy(volume, nodeId), nodeId);
-        } else if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
-            transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, nodeId));
+            ReplicaCommands.removeKept(transaction, VolumeCopies.withoutCopy(volume, nodeId), nodeId);
+        } else if (VolumeCopies.hasStaleCopy(volume, nodeId)) {
+            transaction.put(Kind.VOLUME, VolumeCopies.withoutCopy(volume, nodeId));
         }
         if (!nodeId.equals(volume.getNodeId())) {
             DataRecords.forget(

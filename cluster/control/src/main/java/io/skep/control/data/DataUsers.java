@@ -1,12 +1,10 @@
 package io.skep.control.data;
 
 import io.skep.common.volume.MountLabels;
-import io.skep.control.data.mount.ManagedBinds;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.mount.ProtectedProjects;
-import io.skep.control.data.mount.ServiceSlots;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.StackUpdates;
@@ -148,7 +146,7 @@ public final class DataUsers {
                         .noneMatch(mount -> names.stream().allMatch(mount.getSource()::contains))) {
             return List.of();
         }
-        return ManagedBinds.binds(service.getSpec().getTask())
+        return MountData.fixedBinds(service.getSpec().getTask())
                 .filter(mount -> DataRecords.covers(volume, MountLabels.normalized(mount.getSource()))
                         || (StackUpdates.stackOf(service).equals(volume.getStack())
                                 && MountLabels.isReplaceable(mount.getSource())
@@ -161,7 +159,7 @@ public final class DataUsers {
         return state.tasksOfService(service.getId()).stream()
                         .anyMatch(task -> task.getNodeId().equals(nodeId) && !TaskStates.isTerminal(task))
                 || (!TaskStates.isJob(service)
-                        && ManagedBinds.binds(service.getSpec().getTask())
+                        && MountData.fixedBinds(service.getSpec().getTask())
                                 .anyMatch(mount -> lastNodes(state, service, MountLabels.normalized(mount.getSource()))
                                         .contains(nodeId)));
     }
@@ -202,7 +200,7 @@ public final class DataUsers {
         return movableServices(state).stream()
                 .filter(service -> desiredTasks(state, service).findAny().isEmpty())
                 .flatMap(service ->
-                        ServiceSlots.withData(state, service).stream().map(slot -> nextTask(service, slot)))
+                        NamedMount.slotsWithData(state, service).stream().map(slot -> nextTask(service, slot)))
                 .toList();
     }
 

@@ -4,6 +4,7 @@ import io.skep.common.NodeCondition;
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeDescription;
@@ -103,5 +104,10 @@ public final class Nodes {
                 .clearStandbyChecks()
                 .clearLoginUses();
         return rest.build();
+    }
+
+    public static String name(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        return node == null ? nodeId : DisplayFormat.name(node);
     }
 }

@@ -5,7 +5,6 @@ import io.skep.control.data.activity.Activities;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.volume.PeriodicCopies;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -56,7 +55,7 @@ public final class ProjectClaims {
         Node standby = state.nodes().get(PeriodicCopies.standbyId(recipe));
         if (recipe.hasHold() || PeriodicCopies.isInstalling(recipe)) {
             return claim.setRole(Role.HELD)
-                    .setReason("is moving to node " + VolumeRecords.nodeName(state, PeriodicCopies.standbyId(recipe)));
+                    .setReason("is moving to node " + Nodes.name(state, PeriodicCopies.standbyId(recipe)));
         }
         return claim.setRole(Role.OWNER)
                 .setConfirmed(
@@ -99,7 +98,7 @@ public final class ProjectClaims {
         return ProjectClaim.newBuilder()
                 .setName(name)
                 .setRole(Role.AWAY)
-                .setReason("is on node " + VolumeRecords.nodeName(state, ownerId)
+                .setReason("is on node " + Nodes.name(state, ownerId)
                         + " now; use it there, or bring it back with \"skep app "
                         + (home ? "failback " + name : "move " + name + " --to NODE") + "\"");
     }

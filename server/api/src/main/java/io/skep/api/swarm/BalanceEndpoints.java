@@ -12,7 +12,6 @@ import io.skep.apitypes.balance.RebalanceForecast;
 import io.skep.common.Times;
 import io.skep.control.cluster.DownWorkerReaper;
 import io.skep.control.data.verdict.LossPreview;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -88,8 +87,8 @@ public final class BalanceEndpoints {
                         ? new RebalanceDetails.Move(
                                 move.getTaskId(),
                                 serviceName(state, move.getServiceId()) + "." + move.getSlot(),
-                                VolumeRecords.nodeName(state, move.getSourceId()),
-                                VolumeRecords.nodeName(state, move.getTargetId()))
+                                Nodes.name(state, move.getSourceId()),
+                                Nodes.name(state, move.getTargetId()))
                         : null,
                 run.getFailuresList().stream()
                         .map(failure -> new RebalanceDetails.Failure(
@@ -119,8 +118,8 @@ public final class BalanceEndpoints {
                                 move.task().getId(),
                                 DisplayFormat.name(move.task()),
                                 serviceName(state, move.task().getServiceId()),
-                                VolumeRecords.nodeName(state, move.task().getNodeId()),
-                                VolumeRecords.nodeName(state, move.targetId())))
+                                Nodes.name(state, move.task().getNodeId()),
+                                Nodes.name(state, move.targetId())))
                         .toList(),
                 plan.truncated(),
                 plan.unsettled(),
@@ -206,7 +205,7 @@ public final class BalanceEndpoints {
                 outcome.task().getServiceId(),
                 serviceName(state, outcome.task().getServiceId()),
                 action,
-                VolumeRecords.nodeName(state, outcome.targetId()),
+                Nodes.name(state, outcome.targetId()),
                 outcome.reason());
     }
 
@@ -222,7 +221,7 @@ public final class BalanceEndpoints {
                 outcome.data().name(),
                 kind,
                 outcome.moves(),
-                VolumeRecords.nodeName(state, outcome.targetId()),
+                Nodes.name(state, outcome.targetId()),
                 outcome.reason(),
                 List.copyOf(outcome.services()));
     }

@@ -19,6 +19,7 @@ import io.skep.control.data.pin.VolumeWarnings;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Command;
@@ -268,7 +269,7 @@ public final class ClusterVolumeEndpoints {
                                 volume.getStaleCopiesList().stream().map(StaleCopy::getNodeId),
                                 Replicas.kept(volume).stream().map(RetiredReplica::getNodeId))
                         .distinct()
-                        .map(nodeId -> VolumeRecords.nodeName(state, nodeId))
+                        .map(nodeId -> Nodes.name(state, nodeId))
                         .toList());
     }
 }

@@ -32,7 +32,7 @@ final class PeriodicJson {
                 "",
                 null,
                 VolumeRecords.ownerName(state, volume),
-                VolumeRecords.nodeName(state, standbyId),
+                Nodes.name(state, standbyId),
                 standbyId,
                 PeriodicCopies.hasCopy(volume) ? PeriodicCopies.copy(volume).getSizeBytes() : null,
                 null,
@@ -52,10 +52,10 @@ final class PeriodicJson {
                 PeriodicCopies.copy(volume).getPass(),
                 set.hasFailedAt() ? Times.of(set.getFailedAt()) : null,
                 set.hasTakeover(),
-                VolumeRecords.nodeName(state, volume.getPeriodic().getHomeId()),
+                Nodes.name(state, volume.getPeriodic().getHomeId()),
                 volume.getPeriodic().getKeptList().stream()
                         .map(kept -> new PeriodicDetails.Kept(
-                                VolumeRecords.nodeName(state, kept.getNodeId()),
+                                Nodes.name(state, kept.getNodeId()),
                                 kept.getLocation(),
                                 kept.getNewerFiles(),
                                 kept.getNewerNamesList()))

@@ -4,9 +4,9 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.stack.DeploymentHistory;
 import io.skep.apitypes.stack.DeploymentHistory.KeptData;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.deployment.update.KeptCopies;
 import io.skep.control.deployment.update.StackHistory;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.StackUpdate;
@@ -136,8 +136,8 @@ public final class StackCopies {
                                 .allMatch(node -> node == null || NodeVolumes.unreachable(node) != null),
                         DELETE_TIMEOUT);
         pending(latest, update)
-                .forEach(nodeId -> warnings.add("node " + VolumeRecords.nodeName(latest, nodeId)
-                        + " has not deleted its part of " + name + " yet; it does so as soon as it can"));
+                .forEach(nodeId -> warnings.add("node " + Nodes.name(latest, nodeId) + " has not deleted its part of "
+                        + name + " yet; it does so as soon as it can"));
         return true;
     }
 

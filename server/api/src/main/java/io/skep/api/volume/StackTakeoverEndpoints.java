@@ -10,6 +10,7 @@ import io.skep.control.data.protect.ProtectionScope;
 import io.skep.control.data.protect.TakeoverSets;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -93,7 +94,7 @@ final class StackTakeoverEndpoints {
         return new StackTakeover.Move(
                 set.stream().map(VolumeRecord::getName).toList(),
                 VolumeRecords.ownerName(state, set.getFirst()),
-                VolumeRecords.nodeName(state, targetId),
+                Nodes.name(state, targetId),
                 copiedAt);
     }
 

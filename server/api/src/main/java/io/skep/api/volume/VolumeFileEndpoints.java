@@ -40,6 +40,7 @@ import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.ledger.ExpectedPaths;
 import io.skep.control.data.volume.SharedVolumeRules;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Lookups;
 import io.skep.control.project.ProjectBackups;
 import io.skep.engine.file.RebasedArchive;
@@ -323,7 +324,7 @@ public final class VolumeFileEndpoints {
     }
 
     private static long dataGeneration(VolumeRecord volume) {
-        return SharedVolumeRules.isShared(volume) ? volume.getDataGeneration() : volume.getGeneration();
+        return VolumeRecords.isShared(volume) ? volume.getDataGeneration() : volume.getGeneration();
     }
 
     private Reply forward(Call call, ClusterState state, String name, RouteCall<?, ?, ?> target)
@@ -343,7 +344,7 @@ public final class VolumeFileEndpoints {
                                 .map(ProjectBackups.Data::hostPath)
                                 .orElse(""),
                         false)
-                : LocalFileQuery.of(path, volume.getHostPath(), SharedVolumeRules.isShared(volume));
+                : LocalFileQuery.of(path, volume.getHostPath(), VolumeRecords.isShared(volume));
     }
 
     private Node nodeWithData(ClusterState state, String name) throws InterruptedException {

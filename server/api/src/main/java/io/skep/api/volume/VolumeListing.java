@@ -276,7 +276,7 @@ final class VolumeListing {
             }
             String standbyId = Replicas.pair(volume).getStandbyId();
             if (!standbyId.isEmpty()) {
-                copies.add(new Copy(standbyId, VolumeRecords.nodeName(state, standbyId), standbyStatus(volume), null));
+                copies.add(new Copy(standbyId, Nodes.name(state, standbyId), standbyStatus(volume), null));
             } else if (!PeriodicCopies.standbyId(volume).isEmpty()) {
                 copies.add(periodicCopy(
                         PeriodicCopies.standbyId(volume),
@@ -287,16 +287,13 @@ final class VolumeListing {
                     .getAbandonedList()
                     .forEach(copy -> copies.add(periodicCopy(copy.getLocation().getNodeId(), copy, CopyStatus.STALE)));
             Replicas.kept(volume)
-                    .forEach(kept -> copies.add(new Copy(
-                            kept.getNodeId(),
-                            VolumeRecords.nodeName(state, kept.getNodeId()),
-                            CopyStatus.STALE,
-                            null)));
+                    .forEach(kept -> copies.add(
+                            new Copy(kept.getNodeId(), Nodes.name(state, kept.getNodeId()), CopyStatus.STALE, null)));
             volume.getStaleCopiesList()
                     .forEach(stale -> copies.add(copy(
                             name,
                             stale.getNodeId(),
-                            VolumeRecords.nodeName(state, stale.getNodeId()),
+                            Nodes.name(state, stale.getNodeId()),
                             volume.getAmbiguous() ? CopyStatus.AMBIGUOUS : CopyStatus.STALE)));
         }
         inventories.forEach((nodeId, inventory) -> {
@@ -325,7 +322,7 @@ final class VolumeListing {
     private Copy periodicCopy(String nodeId, CompleteCopy copy, CopyStatus status) {
         return new Copy(
                 nodeId,
-                VolumeRecords.nodeName(state, nodeId),
+                Nodes.name(state, nodeId),
                 status,
                 copy.hasLocation()
                         ? LocalVolume.newBuilder()

@@ -10,8 +10,8 @@ import io.skep.apitypes.volume.VolumeMoveRoutes;
 import io.skep.common.Times;
 import io.skep.control.data.move.MoveStatus;
 import io.skep.control.data.move.MoveTargets;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.deployment.update.StrandedCopies;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.service.scheduler.NodeFit;
 import io.skep.manager.ClusterAccess;
@@ -104,8 +104,8 @@ final class VolumeMoveEndpoints {
                 version,
                 move.getId(),
                 move.getVolumesList().stream().map(VolumeMove.Volume::getName).toList(),
-                VolumeRecords.nodeName(state, move.getSourceId()),
-                VolumeRecords.nodeName(state, move.getTargetId()),
+                Nodes.name(state, move.getSourceId()),
+                Nodes.name(state, move.getTargetId()),
                 phase,
                 MoveStatus.describe(state, move),
                 move.getError(),

@@ -13,7 +13,7 @@ import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
@@ -197,13 +197,13 @@ final class VolumeRemoval {
             if (PeriodicCopies.set(volume).hasTakeover()) {
                 throw new ApiException(409, "volume " + name + " is failing over; try again afterwards");
             } else if (keepers(volume).anyMatch(node.getId()::equals)
-                    && !VolumeRecords.hasStaleCopy(volume, node.getId())) {
+                    && !VolumeCopies.hasStaleCopy(volume, node.getId())) {
                 execute(UpdateVolume.newBuilder()
                         .setRemoveCopy(UpdateVolume.RemoveCopy.newBuilder().setNodeId(node.getId())));
                 awaitReplicasDeleted();
                 return;
             } else if (PeriodicCopies.standbyId(volume).equals(node.getId())
-                    && !VolumeRecords.hasStaleCopy(volume, node.getId())) {
+                    && !VolumeCopies.hasStaleCopy(volume, node.getId())) {
                 throw new ApiException(
                         409,
                         "node " + DisplayFormat.name(node) + " is the standby of volume " + name
@@ -215,7 +215,7 @@ final class VolumeRemoval {
                                 + "; remove the whole volume without --node, or release it first");
             }
         }
-        if (isRemembered(node) || (volume != null && VolumeRecords.hasStaleCopy(volume, node.getId()))) {
+        if (isRemembered(node) || (volume != null && VolumeCopies.hasStaleCopy(volume, node.getId()))) {
             if (volume == null || volume.getHostPath().isEmpty()) {
                 delete(node);
             } else {

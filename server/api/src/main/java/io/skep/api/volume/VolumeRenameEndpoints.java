@@ -17,7 +17,7 @@ import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.rename.VolumeRenames;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.engine.volume.Volumes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -245,7 +245,7 @@ final class VolumeRenameEndpoints {
         return new RenameDetails.Side(
                 List.copyOf(services.getOrDefault(name, Set.of())),
                 volume.getStaleCopiesList().stream()
-                        .map(copy -> VolumeRecords.nodeName(state, copy.getNodeId()))
+                        .map(copy -> Nodes.name(state, copy.getNodeId()))
                         .toList());
     }
 }

@@ -7,6 +7,7 @@ import io.skep.apitypes.volume.RepairDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.common.Times;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaPair;
@@ -59,7 +60,7 @@ final class VolumeRepairEndpoints {
                 phase,
                 pair.getRepair().getResult(),
                 VolumeRecords.ownerName(state, volume),
-                VolumeRecords.nodeName(state, pair.getStandbyId()),
+                Nodes.name(state, pair.getStandbyId()),
                 health.getDamaged(),
                 health.getDifferingBytes(),
                 health.getDifferingFilesList(),

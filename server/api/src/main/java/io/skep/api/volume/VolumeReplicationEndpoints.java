@@ -12,6 +12,7 @@ import io.skep.common.volume.ReplicaPorts;
 import io.skep.control.data.protect.ProtectionOptions;
 import io.skep.control.data.replica.ReplicaStatus;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.ChangePeriodicCopy;
 import io.skep.wire.PeriodicSettings;
@@ -114,7 +115,7 @@ final class VolumeReplicationEndpoints {
                 ReplicaStatus.failoverObstacle(state, volume),
                 ReplicaStatus.failoverObstacleCode(state, volume),
                 VolumeRecords.ownerName(state, volume),
-                VolumeRecords.nodeName(state, pair.getStandbyId()),
+                Nodes.name(state, pair.getStandbyId()),
                 pair.getStandbyId(),
                 replication.hasPair() ? pair.getSizeBytes() : null,
                 replication.hasPair() ? ReplicaPorts.of(pair.getNumber()) : null,

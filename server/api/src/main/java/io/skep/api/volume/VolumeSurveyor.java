@@ -8,6 +8,7 @@ import io.skep.control.data.bind.BindSources;
 import io.skep.control.data.ledger.DeletedHostPaths;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.data.protect.ProtectionScope;
 import io.skep.control.data.volume.DataMount;
 import io.skep.control.data.volume.VolumeRecords;
@@ -181,7 +182,7 @@ public final class VolumeSurveyor {
         for (NamedMount mount : mounts) {
             if (state.volumes().get(mount.name()) == null
                     && !mount.isAnonymous()
-                    && (NamedMount.asksForRecord(mount.mount())
+                    && (VolumeKinds.asksForRecord(mount.mount())
                             || mount.isKeptBy(spec)
                             || (byProtection && !mount.isBind() && !mount.isEphemeral())
                             || (byPolicy && mount.followsPolicy(spec)))) {
@@ -225,7 +226,7 @@ public final class VolumeSurveyor {
             survey.addNodeIds(inventory.node().getId());
             for (LocalVolume volume : inventory.volumes().values()) {
                 boolean exempt = volume.getExternal()
-                        || volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(NamedMount.EPHEMERAL);
+                        || volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(VolumeKinds.EPHEMERAL);
                 if (volume.getVacant() && !exempt && !unique.contains(volume.getName())) {
                     continue;
                 }

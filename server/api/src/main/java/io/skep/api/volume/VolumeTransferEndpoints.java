@@ -24,6 +24,7 @@ import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
@@ -124,7 +125,7 @@ final class VolumeTransferEndpoints {
                 DisplayFormat.name(node),
                 kept,
                 volume.getStaleCopiesList().stream()
-                        .map(copy -> VolumeRecords.nodeName(after, copy.getNodeId()))
+                        .map(copy -> Nodes.name(after, copy.getNodeId()))
                         .toList());
     }
 

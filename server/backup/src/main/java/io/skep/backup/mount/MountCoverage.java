@@ -8,11 +8,9 @@ import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
-import io.skep.control.data.mount.ProtectedMounts;
-import io.skep.control.data.mount.ServiceSlots;
 import io.skep.control.data.pin.UnpinnedBackups;
 import io.skep.control.data.volume.BackupLabels;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.service.orchestrator.TaskFreshness;
 import io.skep.store.ClusterState;
@@ -65,7 +63,7 @@ public final class MountCoverage {
                         .map(volume -> "the data in " + volume.getTarget()
                                 + " is in an anonymous volume, so the new task"
                                 + " starts without it. It stays on node "
-                                + VolumeRecords.nodeName(state, task.getNodeId())
+                                + Nodes.name(state, task.getNodeId())
                                 + " until the old task leaves the history; save it with: skep volume export "
                                 + volume.getName() + " DIR. The label " + SkepLabel.BACKUP_MOUNTS.key()
                                 + " keeps such a volume"))
@@ -114,12 +112,12 @@ public final class MountCoverage {
     private List<MountStatus> list() {
         Set<NamedMount> named = new LinkedHashSet<>(NamedMount.ofAllSlots(state, service));
         if (NamedMount.of(service, 1).stream().anyMatch(NamedMount::perSlot)) {
-            ServiceSlots.withData(state, service).stream()
+            NamedMount.slotsWithData(state, service).stream()
                     .flatMap(slot -> NamedMount.of(service, slot).stream())
                     .filter(each -> state.volumes().get(each.name()) != null)
                     .forEach(named::add);
         }
-        named.removeIf(each -> ProtectedMounts.isOnlyProtected(service, each));
+        named.removeIf(each -> NamedMount.isOnlyProtected(service, each));
         for (MountData data : MountData.of(state, service)) {
             List<NamedMount> volumes = named.stream()
                     .filter(each -> each.mount().equals(data.mount()))

@@ -2,7 +2,7 @@ package io.skep.simulation.workload;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.SharedVolumeTerms;
-import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -110,7 +110,7 @@ public final class VolumeWorkload {
         if (shared) {
             mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), SharedVolumeTerms.SHARED);
         } else if (random.nextInt(4) == 0) {
-            mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), NamedMount.PINNED);
+            mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), VolumeKinds.PINNED);
         }
         if (spec.hasReplicated() && !perSlot && random.nextInt(4) > 0) {
             spec.getReplicatedBuilder().setReplicas(1);

@@ -1,7 +1,7 @@
 package io.skep.control.data.backup;
 
 import io.skep.control.data.mount.NamedMount;
-import io.skep.control.data.volume.SharedVolumeRules;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraints;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -28,7 +28,7 @@ public final class RestoreTarget {
     public static @Nullable String exclusion(ClusterState state, String name, Node node) {
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null
-                || SharedVolumeRules.isShared(volume)
+                || VolumeRecords.isShared(volume)
                 || volume.getNodeId().equals(node.getId())) {
             return null;
         }

@@ -182,7 +182,7 @@ public final class VolumeJobs {
     /** Each writer of a shared volume has a new generation, which matters to a backup but not to a restore. */
     private static boolean hasOtherData(VolumeRecord volume) {
         return volume.getJob().getGeneration() != volume.getGeneration()
-                && !(volume.getJob().getRestore() && SharedVolumeRules.isShared(volume));
+                && !(volume.getJob().getRestore() && VolumeRecords.isShared(volume));
     }
 
     /** Returns what the node of an active job has to do. */
@@ -201,7 +201,7 @@ public final class VolumeJobs {
                         .setClusterId(cluster.getId())
                         .setDowntimeLimitSeconds(settings.getDowntimeLimitSeconds())
                         .setDataGeneration(
-                                SharedVolumeRules.isShared(volume)
+                                VolumeRecords.isShared(volume)
                                         ? Math.max(1, volume.getDataGeneration())
                                         : volume.getGeneration())
                         .putAllLabels(labels(volume)))
@@ -216,7 +216,7 @@ public final class VolumeJobs {
     /** The label makes a node use the shared directory. The record lacks it if the services mount only the name. */
     private static Map<String, String> labels(VolumeRecord volume) {
         Map<String, String> labels = new TreeMap<>(volume.getLabelsMap());
-        if (SharedVolumeRules.isShared(volume)) {
+        if (VolumeRecords.isShared(volume)) {
             labels.put(SkepLabel.VOLUME.key(), SharedVolumeTerms.SHARED);
         }
         return labels;
@@ -237,8 +237,7 @@ public final class VolumeJobs {
                         transaction,
                         now,
                         volume,
-                        "node " + VolumeRecords.nodeName(transaction.state(), job.getNodeId()) + ": "
-                                + report.getError());
+                        "node " + Nodes.name(transaction.state(), job.getNodeId()) + ": " + report.getError());
             case RUNNING, UNRECOGNIZED -> {}
         }
     }
@@ -271,7 +270,7 @@ public final class VolumeJobs {
                             : VolumeRecords.withOwner(state, volume, node, now),
                     Phase.SUCCEEDED,
                     now);
-            if (SharedVolumeRules.isShared(volume)) {
+            if (VolumeRecords.isShared(volume)) {
                 next.setFileSystemId(SharedVolumeRules.fileSystemId(node));
             }
         } else {

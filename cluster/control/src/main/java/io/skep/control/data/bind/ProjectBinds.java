@@ -7,9 +7,9 @@ import io.skep.control.data.DataRecords;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.ManagedBinds;
 import io.skep.control.data.mount.MountData;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.ConvertedBinds;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.ConvertedPath;
@@ -80,7 +80,7 @@ public final class ProjectBinds {
                             mount.getTarget() + " of service "
                                     + given.getAnnotations().getName() + " has its data in "
                                     + used.mount().getSource() + " on node "
-                                    + VolumeRecords.nodeName(state, used.nodeId())
+                                    + Nodes.name(state, used.nodeId())
                                     + ", and this client would start it without that; deploy with the skep command");
                 }
             }

@@ -9,13 +9,13 @@ import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.volume.NodeSelection;
-import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.data.volume.VolumeObstacle;
 import io.skep.control.data.volume.VolumePlacement;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -92,8 +92,7 @@ public final class ProjectPlacement {
                             + ", which the service's constraints exclude; change them, or use a named volume");
         }
         for (VolumeRecord volume : VolumePlacement.of(state, task).volumes()) {
-            if (!SharedVolumeRules.isShared(volume)
-                    && !List.of("", node.getId()).contains(volume.getNodeId())) {
+            if (!VolumeRecords.isShared(volume) && !List.of("", node.getId()).contains(volume.getNodeId())) {
                 throw new CommandException(
                         CommandException.Code.FAILED_PRECONDITION,
                         placement.location() + ", but volume "
@@ -159,7 +158,7 @@ public final class ProjectPlacement {
     }
 
     private String location() {
-        return "the project's path " + paths.getFirst() + " is on node " + VolumeRecords.nodeName(state, nodeId());
+        return "the project's path " + paths.getFirst() + " is on node " + Nodes.name(state, nodeId());
     }
 
     /** Returns an empty string after a release. Reads all volume records unless the task has its own. */

@@ -6,7 +6,7 @@ import io.skep.control.data.DataRecords;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.volume.DataMount;
 import io.skep.control.data.volume.RecordedMounts;
-import io.skep.control.data.volume.SharedVolumeRules;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.wire.DataRecord;
@@ -52,7 +52,7 @@ public final class ClaimedData {
                     Set<String> nodes =
                             claimant.nodesBySource().computeIfAbsent(data.getSource(), _ -> new HashSet<>());
                     VolumeRecord volume = DataRecords.pinning(state, data.getSource(), use);
-                    if (!data.getShared() && (volume == null || !SharedVolumeRules.isShared(volume))) {
+                    if (!data.getShared() && (volume == null || !VolumeRecords.isShared(volume))) {
                         nodes.add(use.getNodeId());
                         nodes.addAll(volume == null ? List.of() : nodesOf(volume));
                     }

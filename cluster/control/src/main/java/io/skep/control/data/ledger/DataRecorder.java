@@ -5,7 +5,7 @@ import io.skep.control.data.bind.BindSources;
 import io.skep.control.data.volume.DataMount;
 import io.skep.control.data.volume.FormerImages;
 import io.skep.control.data.volume.RecordedMounts;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -248,7 +248,7 @@ public final class DataRecorder implements Loop {
                     volume.getName(),
                     use -> use.getPinned()
                             || use.getNodeId().equals(volume.getNodeId())
-                            || VolumeRecords.hasStaleCopy(volume, use.getNodeId()));
+                            || VolumeCopies.hasStaleCopy(volume, use.getNodeId()));
         }
     }
 

@@ -5,7 +5,6 @@ import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.bind.BindSources;
 import io.skep.control.data.volume.DataMount;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
@@ -224,7 +223,7 @@ final class HostPathCopies {
             if (moves.test(use)) {
                 next.addUses(use.toBuilder()
                         .setNodeId(toId)
-                        .setNodeName(VolumeRecords.nodeName(state, toId))
+                        .setNodeName(Nodes.name(state, toId))
                         .clearMissing());
             } else if (!use.getNodeId().equals(toId) || !moved.contains(DataMount.Key.of(use))) {
                 next.addUses(use);
@@ -245,8 +244,7 @@ final class HostPathCopies {
         return data.getCopiesBuilderList().stream()
                 .filter(copy -> copy.getNodeId().equals(nodeId))
                 .findFirst()
-                .orElseGet(() ->
-                        data.addCopiesBuilder().setNodeId(nodeId).setNodeName(VolumeRecords.nodeName(state, nodeId)));
+                .orElseGet(() -> data.addCopiesBuilder().setNodeId(nodeId).setNodeName(Nodes.name(state, nodeId)));
     }
 
     private static void addServices(HostPathCopy.Builder copy, List<String> names) {

@@ -5,12 +5,7 @@ import io.skep.common.volume.AnonymousVolumeNames;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.pin.BackupMountPinner;
 import io.skep.control.data.volume.AnonymousVolumes;
-import io.skep.control.model.CommandException;
-import io.skep.control.model.CommandException.Code;
 import io.skep.wire.Annotations;
-import io.skep.wire.Mount;
-import io.skep.wire.ServiceSpec;
-import io.skep.wire.TaskSpec;
 import java.util.List;
 import java.util.Map;
 
@@ -36,7 +31,7 @@ public final class BackupMounts {
                 : List.of();
     }
 
-    private static List<String> entries(Annotations service) {
+    static List<String> entries(Annotations service) {
         return MountLabels.entries(service.getLabelsMap(), SkepLabel.BACKUP_MOUNTS.key()).stream()
                 .map(String::strip)
                 .filter(entry -> !entry.isEmpty())
@@ -71,57 +66,8 @@ public final class BackupMounts {
         }
     }
 
-    /** Returns an anonymous volume for each listed target that a spec does not mount. */
-    public static List<Mount> imageVolumes(TaskSpec spec, Annotations service) {
-        return targets(service).stream()
-                .filter(target -> spec.getContainer().getMountsList().stream()
-                        .noneMatch(mount ->
-                                MountLabels.normalized(mount.getTarget()).equals(target)))
-                .map(target -> MountData.Anonymous.ofImage(target).mount())
-                .toList();
-    }
-
     /** Returns the name of the record of a service's bind. */
     public static String bindName(String service, String source) {
         return service + ".bind" + AnonymousVolumeNames.words(source);
-    }
-
-    /**
-     * Checks the label of a service.
-     *
-     * @throws CommandException if it lists something that it cannot back up
-     */
-    public static void check(ServiceSpec spec) {
-        ManagedBinds.check(spec);
-        for (String target : entries(spec.getAnnotations())) {
-            if (spec.hasGlobal() || spec.hasGlobalJob() || spec.hasReplicatedJob()) {
-                throw invalid(target, "only the mounts of a replicated service can be backed up");
-            } else if (MountLabels.isWindowsPath(target)) {
-                throw invalid(
-                        target,
-                        "Windows nodes have no backups; back it up yourself, and list it in the label "
-                                + SkepLabel.BACKUP_ELSEWHERE.key());
-            } else if (!target.startsWith("/")
-                    || target.contains("{{")
-                    || MountLabels.normalized(target).equals("/")) {
-                throw invalid(target, "list the absolute paths of mounts in the container, separated by commas");
-            }
-        }
-        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
-            if (lists(spec.getAnnotations(), mount.getTarget())
-                    && !MountData.of(mount).isDataBind()
-                    && !MountData.of(mount).isKeepable()) {
-                throw invalid(
-                        mount.getTarget(),
-                        "list only anonymous volumes, and writable binds of a fixed path with data; a named volume is"
-                                + " backed up once it is pinned");
-            }
-        }
-    }
-
-    private static CommandException invalid(String target, String advice) {
-        return new CommandException(
-                Code.INVALID_ARGUMENT,
-                "invalid value \"" + target + "\" for label " + SkepLabel.BACKUP_MOUNTS.key() + ": " + advice);
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.control.data.mount;
 
+import io.skep.common.volume.MountLabels;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.AnonymousVolume;
@@ -21,7 +22,8 @@ public final class ImageVolumeTargets {
         return task.getStatus().getContainer().getAnonymousVolumesList().stream()
                 .map(AnonymousVolume::getTarget)
                 .filter(target -> task.getSpec().getContainer().getMountsList().stream()
-                        .noneMatch(mount -> MountData.of(mount).isAt(target)))
+                        .noneMatch(mount ->
+                                MountLabels.normalized(mount.getTarget()).equals(MountLabels.normalized(target))))
                 .toList();
     }
 

@@ -124,7 +124,7 @@ public sealed interface MountData {
 
     /** Returns whether the mount's own label makes it scratch space, which never ties a task to a node. */
     default boolean isEphemeral() {
-        return NamedMount.label(mount()).equals(NamedMount.EPHEMERAL);
+        return VolumeKinds.label(mount()).equals(VolumeKinds.EPHEMERAL);
     }
 
     /** Returns whether the owner has declared that the data may be lost. Turning its backups off does not say that. */
@@ -287,5 +287,21 @@ public sealed interface MountData {
                     case Named _, Anonymous _ -> true;
                     case HostPath _, SystemFile _, External _, InMemory _ -> false;
                 };
+    }
+
+    /** Returns the binds of a spec whose source is a fixed path. */
+    static Stream<Mount> fixedBinds(TaskSpec spec) {
+        return spec.getContainer().getMountsList().stream()
+                .filter(mount -> of(mount) instanceof MountData.HostPath host && host.isBind() && host.isFixed());
+    }
+
+    /** Returns an anonymous volume for each listed target that a spec does not mount. */
+    static List<Mount> listedImageVolumes(TaskSpec spec, Annotations service) {
+        return BackupMounts.targets(service).stream()
+                .filter(target -> spec.getContainer().getMountsList().stream()
+                        .noneMatch(mount ->
+                                MountLabels.normalized(mount.getTarget()).equals(target)))
+                .map(target -> MountData.Anonymous.ofImage(target).mount())
+                .toList();
     }
 }

@@ -32,10 +32,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record NamedMount(String name, boolean perSlot, Mount mount) {
 
-    public static final String PINNED = "pinned";
-    public static final String REPLICATED = "replicated";
-    public static final String EPHEMERAL = "ephemeral";
-
     /** Returns the mounts of a task. */
     public static List<NamedMount> of(Task task) {
         String serviceId = TaskStates.specServiceId(task);
@@ -84,7 +80,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         }
         // Slot 0 is also the first of a job, whose binds only protection lists.
         if ((slot != 0 || service.containsLabels(SkepLabel.PROTECT_MOUNTS.key())) && isLabelled(service)) {
-            BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
+            MountData.listedImageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
             spec.getContainer().getMountsList().stream()
                     .filter(mount ->
                             MountData.of(mount) instanceof MountData.HostPath host && host.isRequested(service))
@@ -154,17 +150,6 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
                 .expand("mounts", source, Map.of());
     }
 
-    /** Returns whether a mount's label asks for a volume record, whatever the policy. */
-    public static boolean asksForRecord(Mount mount) {
-        return label(mount).equals(PINNED)
-                || label(mount).equals(REPLICATED)
-                || label(mount).equals(SharedVolumeTerms.SHARED);
-    }
-
-    public static String label(Mount mount) {
-        return mount.getVolumeOptions().getLabelsOrDefault(SkepLabel.VOLUME.key(), "");
-    }
-
     public boolean isAnonymous() {
         return mount.getSource().isEmpty();
     }
@@ -179,11 +164,11 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     public boolean isEphemeral() {
-        return label(mount).equals(EPHEMERAL);
+        return VolumeKinds.label(mount).equals(VolumeKinds.EPHEMERAL);
     }
 
     public boolean isShared() {
-        return label(mount).equals(SharedVolumeTerms.SHARED);
+        return VolumeKinds.label(mount).equals(SharedVolumeTerms.SHARED);
     }
 
     public boolean isWriter() {
@@ -203,7 +188,11 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     /** Returns whether the policy {@code pinned} applies to this mount of a service. */
     public boolean followsPolicy(ServiceSpec spec) {
-        return !isAnonymous() && !isBind() && label(mount).isEmpty() && isWriter() && !hasSeveralWriters(spec);
+        return !isAnonymous()
+                && !isBind()
+                && VolumeKinds.label(mount).isEmpty()
+                && isWriter()
+                && !hasSeveralWriters(spec);
     }
 
     /**
@@ -220,9 +209,35 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     /** Returns whether a service declares that other services use this volume with it. */
     public boolean isCommonIn(ServiceSpec spec) {
-        return label(mount).isEmpty()
+        return VolumeKinds.label(mount).isEmpty()
                 && !isBind()
                 && MountLabels.entries(spec.getAnnotations().getLabelsMap(), SkepLabel.VOLUMES_COMMON.key())
                         .contains(name);
+    }
+
+    /** Returns whether a bind has a record for protection alone, which must not send a library into the backups. */
+    public static boolean isOnlyProtected(Service service, NamedMount mount) {
+        return mount.isBind()
+                && MountData.of(mount.mount()) instanceof MountData.HostPath host
+                && !host.isRequested(service.getSpec().getAnnotations());
+    }
+
+    /** Like {@link #of}, but a service that is scaled to zero has its first slot, and those that have left volumes. */
+    public static Set<Long> slotsWithData(ClusterState state, Service service) {
+        Set<Long> slots = ServiceSlots.of(state, service);
+        if (slots.isEmpty() && !TaskStates.isGlobal(service)) {
+            // The bound is for a template that gives many slots one name.
+            for (long slot = 1;
+                    slot == 1 || (slot <= state.volumes().size() + 1 && hasVolume(state, service, slot));
+                    slot++) {
+                slots.add(slot);
+            }
+        }
+        return slots;
+    }
+
+    private static boolean hasVolume(ClusterState state, Service service, long slot) {
+        return of(service, slot).stream()
+                .anyMatch(mount -> mount.perSlot() && state.volumes().get(mount.name()) != null);
     }
 }

@@ -49,11 +49,4 @@ public final class ProtectedMounts {
                 || service.getProtectedMountsList()
                         .contains(TaskAnnotations.ANONYMOUS + MountLabels.normalized(target));
     }
-
-    /** Returns whether a bind has a record for protection alone, which must not send a library into the backups. */
-    public static boolean isOnlyProtected(Service service, NamedMount mount) {
-        return mount.isBind()
-                && MountData.of(mount.mount()) instanceof MountData.HostPath host
-                && !host.isRequested(service.getSpec().getAnnotations());
-    }
 }

@@ -1,6 +1,5 @@
 package io.skep.control.data.mount;
 
-import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -27,24 +26,5 @@ public final class ServiceSlots {
             slots.add(slot);
         }
         return slots;
-    }
-
-    /** Like {@link #of}, but a service that is scaled to zero has its first slot, and those that have left volumes. */
-    public static Set<Long> withData(ClusterState state, Service service) {
-        Set<Long> slots = of(state, service);
-        if (slots.isEmpty() && !TaskStates.isGlobal(service)) {
-            // The bound is for a template that gives many slots one name.
-            for (long slot = 1;
-                    slot == 1 || (slot <= state.volumes().size() + 1 && hasVolume(state, service, slot));
-                    slot++) {
-                slots.add(slot);
-            }
-        }
-        return slots;
-    }
-
-    private static boolean hasVolume(ClusterState state, Service service, long slot) {
-        return NamedMount.of(service, slot).stream()
-                .anyMatch(mount -> mount.perSlot() && state.volumes().get(mount.name()) != null);
     }
 }

@@ -45,10 +45,10 @@ public final class VolumeLabels {
             if (!mount.getVolumeOptions().containsLabels(SkepLabel.VOLUME.key())) {
                 continue;
             }
-            String value = NamedMount.label(mount);
+            String value = VolumeKinds.label(mount);
             switch (value) {
-                case NamedMount.EPHEMERAL -> {}
-                case NamedMount.PINNED, NamedMount.REPLICATED -> checkPinnable(spec, mount);
+                case VolumeKinds.EPHEMERAL -> {}
+                case VolumeKinds.PINNED, VolumeKinds.REPLICATED -> checkPinnable(spec, mount);
                 case SharedVolumeTerms.SHARED -> checkShareable(spec, mount);
                 default ->
                     throw invalid(

@@ -3,7 +3,7 @@ package io.skep.control.data.move;
 import io.skep.common.text.ByteSizes;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.volume.Move;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeProgress;
@@ -15,8 +15,8 @@ public final class MoveStatus {
 
     /** Returns what a move is doing, or how it ended. */
     public static String describe(ClusterState state, VolumeMove move) {
-        String source = VolumeRecords.nodeName(state, move.getSourceId());
-        String target = VolumeRecords.nodeName(state, move.getTargetId());
+        String source = Nodes.name(state, move.getSourceId());
+        String target = Nodes.name(state, move.getTargetId());
         Activity blocker = move.getPhaseValue() <= VolumeMove.Phase.COPYING_VALUE ? Move.blocker(state, move) : null;
         if (blocker != null) {
             return "waiting for " + blocker.title();

@@ -4,6 +4,7 @@ import io.skep.common.text.ControlCharacters;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.volume.DataArchitecture;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
@@ -61,7 +62,7 @@ public final class ProjectFit {
             // A node that the project has left removes those containers itself.
             String clash = !other.getName().equals(name)
                     ? clash(own, other)
-                    : VolumeRecords.hasStaleCopy(recipe, node.getId())
+                    : VolumeCopies.hasStaleCopy(recipe, node.getId())
                             ? null
                             : "it has a project " + name + " of its own";
             if (clash != null) {

@@ -5,7 +5,6 @@ import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -75,7 +74,7 @@ public final class Switchover {
                     .findFirst()
                     .orElse(null);
             if (error != null) {
-                move.end(Phase.FAILED, "node " + VolumeRecords.nodeName(cluster, state.getSourceId()) + ": " + error);
+                move.end(Phase.FAILED, "node " + Nodes.name(cluster, state.getSourceId()) + ": " + error);
             } else if (volumes.stream().allMatch(volume -> isHandedOver(volume, state))) {
                 move.completeSwitchover();
             }
@@ -131,7 +130,7 @@ public final class Switchover {
 
     /** Returns what a move waits for before it stops the tasks. */
     static String awaited(ClusterState state, VolumeMove move) {
-        String target = VolumeRecords.nodeName(state, move.getTargetId());
+        String target = Nodes.name(state, move.getTargetId());
         return Move.records(state, move).stream()
                 .filter(volume ->
                         Replicas.isReplicated(volume) ? !Replicas.isInSync(volume) : !isCaughtUp(volume, move))

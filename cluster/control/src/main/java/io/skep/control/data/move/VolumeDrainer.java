@@ -190,7 +190,7 @@ public final class VolumeDrainer implements Loop {
                     "volume " + name + ": a drain moves it to another architecture",
                     List.of(warning),
                     "move it back when its node is active again\nskep volume move " + name + " --to "
-                            + ShellWords.quote(VolumeRecords.nodeName(transaction.state(), group.sourceId())));
+                            + ShellWords.quote(Nodes.name(transaction.state(), group.sourceId())));
         }
     }
 

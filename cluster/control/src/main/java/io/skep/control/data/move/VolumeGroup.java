@@ -9,6 +9,7 @@ import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.ReplicaObstacles;
 import io.skep.control.data.volume.Replicas;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
@@ -69,7 +70,7 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
             String ofPath = volume.getHostPath().isEmpty() ? null : HostPathMoves.obstacle(state, volume);
             if (VolumeRecords.isMoving(volume)) {
                 return "volume " + name + " is already being moved to "
-                        + VolumeRecords.nodeName(state, volume.getMove().getTargetId())
+                        + Nodes.name(state, volume.getMove().getTargetId())
                         + "; wait, or run \"skep volume move " + name + " --cancel\"";
             } else if (ofPath != null) {
                 return ofPath;
@@ -194,7 +195,7 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         }
         for (VolumeRecord volume : volumes) {
             move.addVolumesBuilder().setName(volume.getName()).setGeneration(volume.getGeneration());
-            if (VolumeRecords.hasStaleCopy(volume, move.getTargetId())) {
+            if (VolumeCopies.hasStaleCopy(volume, move.getTargetId())) {
                 move.addRetainedOnTarget(volume.getName());
             }
         }

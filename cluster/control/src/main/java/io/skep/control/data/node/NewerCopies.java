@@ -5,6 +5,7 @@ import io.skep.control.data.rename.VolumeRenames;
 import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.RestoredVolumes;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -79,7 +80,7 @@ public final class NewerCopies {
         // succeeded.
         boolean tied = !newer && generation == volume.getGeneration() && !volume.hasMove();
         if (!newer && !tied) {
-            if (!VolumeRecords.isMoving(volume) && !VolumeRecords.hasStaleCopy(volume, node.getId())) {
+            if (!VolumeRecords.isMoving(volume) && !VolumeCopies.hasStaleCopy(volume, node.getId())) {
                 transaction.put(Kind.VOLUME, withStaleCopy(volume, generation).build());
             }
             return;
@@ -141,7 +142,7 @@ public final class NewerCopies {
     }
 
     private VolumeRecord.Builder withStaleCopy(VolumeRecord volume, long generation) {
-        return VolumeRecords.withoutCopy(volume, node.getId()).toBuilder()
+        return VolumeCopies.withoutCopy(volume, node.getId()).toBuilder()
                 .setAmbiguous(volume.getAmbiguous())
                 .addStaleCopies(StaleCopy.newBuilder()
                         .setNodeId(node.getId())

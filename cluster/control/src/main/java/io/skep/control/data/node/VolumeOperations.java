@@ -9,6 +9,7 @@ import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.StaleCopyReaper;
 import io.skep.control.data.volume.UpdateOperations;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.ProtoTimes;
@@ -100,7 +101,7 @@ public final class VolumeOperations {
                 .setRelayId(waiting ? "" : move.getRelayId());
         for (VolumeRecord volume : Move.records(state, move)) {
             common.addVolumes(claim(volume));
-            if (VolumeRecords.hasStaleCopy(volume, move.getTargetId())) {
+            if (VolumeCopies.hasStaleCopy(volume, move.getTargetId())) {
                 receive.addReplace(volume.getName());
             }
         }

@@ -7,14 +7,15 @@ import io.skep.control.data.DataUsers;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.ManagedBinds;
+import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.volume.HostPathMoves;
 import io.skep.control.data.volume.VolumeAdoption;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -165,7 +166,7 @@ public final class BackupMountPinner implements Loop {
         return state.tasksOfService(service.getId()).stream()
                 .filter(task -> VolumeAdoption.isAssigned(task)
                         && !TaskStates.isStopped(state, task)
-                        && ManagedBinds.binds(task.getSpec())
+                        && MountData.fixedBinds(task.getSpec())
                                 .anyMatch(mount -> MountLabels.normalized(mount.getSource())
                                         .equals(bind.hostPath())))
                 .toList();
@@ -202,7 +203,7 @@ public final class BackupMountPinner implements Loop {
                 .setStack(service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""))
                 .setHostPath(bind.hostPath())
                 .setNodeId(node.getId())
-                .setNodeName(VolumeRecords.nodeName(state, node.getId()))
+                .setNodeName(Nodes.name(state, node.getId()))
                 .setData(VolumeRecord.Data.ESTABLISHED)
                 .build();
         VolumeAdoption.claim(transaction, transaction.put(Kind.VOLUME, volume), tasks(state, service, bind), _ -> true);

@@ -5,6 +5,7 @@ import io.skep.control.data.DataUsers;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.volume.RestoredVolumes;
 import io.skep.control.data.volume.SharedVolumeRules;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumePlacement;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Loop;
@@ -149,8 +150,8 @@ public final class VolumeEnforcer implements Loop {
 
     private static void forgetCopies(Transaction transaction, String nodeId) {
         for (VolumeRecord volume : transaction.state().volumes().values()) {
-            if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
-                transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, nodeId));
+            if (VolumeCopies.hasStaleCopy(volume, nodeId)) {
+                transaction.put(Kind.VOLUME, VolumeCopies.withoutCopy(volume, nodeId));
             }
         }
     }

@@ -8,9 +8,9 @@ import io.skep.control.data.activity.Activities;
 import io.skep.control.data.mount.MountIndex;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.data.volume.AnonymousVolumes;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.data.volume.VolumeAdoption;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.IdSource;
@@ -165,7 +165,7 @@ public final class VolumePinner implements Loop {
                 || task.getServiceAnnotations().containsLabels(SkepLabel.PROTECT_MOUNTS.key());
         return NamedMount.of(task).stream()
                 .anyMatch(mount -> mount.perSlot()
-                        && (NamedMount.asksForRecord(mount.mount())
+                        && (VolumeKinds.asksForRecord(mount.mount())
                                 || ((kept || (byPolicy && !mount.isAnonymous())) && !mount.isEphemeral()))
                         && state.volumes().get(mount.name()) == null);
     }
@@ -238,7 +238,7 @@ public final class VolumePinner implements Loop {
                         mount,
                         turn.uses.tasks(transaction.state(), Set.of(service.getId()), mount),
                         turn.uses.awaitsNode(transaction.state(), service, mount));
-            } else if (NamedMount.asksForRecord(mount.mount()) || isPinnedByPolicy(transaction, service, mount)) {
+            } else if (VolumeKinds.asksForRecord(mount.mount()) || isPinnedByPolicy(transaction, service, mount)) {
                 List<Task> tasks = turn.uses.tasks(transaction.state(), index.users(service, mount), mount);
                 VolumeRecord.Builder created = newRecord(service, mount);
                 // Existing local data is pinned instead, so that the label does not hide it behind an empty volume.
@@ -272,7 +272,7 @@ public final class VolumePinner implements Loop {
             if (Activities.needRecord(state, volume.getName())) {
                 deferred.put(volume.getName(), service.getId());
             } else if (!Replicas.hasReplicas(volume)
-                    && !SharedVolumeRules.isShared(volume)
+                    && !VolumeRecords.isShared(volume)
                     && !turn.uses.anyUser(
                             state, service, mount, use -> !use.mount().isEphemeral())) {
                 transaction.remove(Kind.VOLUME, volume.getName());

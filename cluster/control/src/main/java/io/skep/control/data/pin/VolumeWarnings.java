@@ -3,7 +3,7 @@ package io.skep.control.data.pin;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.NamedMount;
-import io.skep.control.data.mount.ProtectedMounts;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.TaskStates;
@@ -30,7 +30,7 @@ public final class VolumeWarnings {
         for (NamedMount mount : NamedMount.ofAllSlots(state, service)) {
             VolumeRecord volume = state.volumes().get(mount.name());
             if (volume == null && mount.isBind()) {
-                if (!ProtectedMounts.isOnlyProtected(service, mount)
+                if (!NamedMount.isOnlyProtected(service, mount)
                         && state.tasksOfService(service.getId()).stream().anyMatch(TaskStates::hasRun)) {
                     warnings.add(
                             "the bind " + mount.hostPath() + " is backed up only once all tasks run on one Skep node");
@@ -74,7 +74,7 @@ public final class VolumeWarnings {
                 warnings.add(unpinned + ": a task that is rescheduled to another node starts with an empty volume."
                         + " To keep tasks with their data, run: skep volume policy pinned");
             }
-        } else if (NamedMount.label(mount.mount()).isEmpty()
+        } else if (VolumeKinds.label(mount.mount()).isEmpty()
                 && mount.isWriter()
                 && !TaskStates.isGlobal(service)
                 && !settings.getExemptList().contains(mount.name())) {

@@ -3,7 +3,6 @@ package io.skep.control.data.protect;
 import io.skep.common.label.StackLabels;
 import io.skep.control.data.replica.SyncSupport;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
@@ -166,7 +165,7 @@ public final class AppMethod {
                 .filter(id -> !id.isEmpty() && !Nodes.isReady(state, id))
                 .findFirst()
                 .map(id -> MethodChoice.open(
-                        "node " + VolumeRecords.nodeName(state, id) + ", which has a replica of the app, is down"))
+                        "node " + Nodes.name(state, id) + ", which has a replica of the app, is down"))
                 .orElse(null);
     }
 

@@ -5,6 +5,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.data.replica.FreshReplicas;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
@@ -70,7 +71,7 @@ final class MethodAssignment {
         for (Service service : state.services().values()) {
             NamedMount.ofAllSlots(state, service)
                     .forEach(mount -> onlyProtected.merge(
-                            mount.name(), ProtectedMounts.isOnlyProtected(service, mount), Boolean::logicalAnd));
+                            mount.name(), NamedMount.isOnlyProtected(service, mount), Boolean::logicalAnd));
         }
     }
 
@@ -247,7 +248,7 @@ final class MethodAssignment {
     }
 
     static boolean isLabelled(VolumeRecordOrBuilder volume) {
-        return volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(NamedMount.REPLICATED);
+        return volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(VolumeKinds.REPLICATED);
     }
 
     /** Returns whether the scheduler has given a volume its first node in this transaction. */

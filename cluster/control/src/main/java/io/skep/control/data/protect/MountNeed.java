@@ -8,8 +8,6 @@ import io.skep.control.data.bind.BindSources;
 import io.skep.control.data.ledger.HostPathSurvey;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
-import io.skep.control.data.mount.ServiceSlots;
-import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.StackUpdates;
@@ -52,7 +50,7 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
 
     /** Returns the records of the mount's data, one for each slot that has its own. */
     public List<VolumeRecord> records(ClusterState state) {
-        return ServiceSlots.withData(state, service).stream()
+        return NamedMount.slotsWithData(state, service).stream()
                 .flatMap(slot -> NamedMount.of(service, slot).stream())
                 .filter(named -> named.mount().equals(data.mount()))
                 .flatMap(named -> Stream.ofNullable(state.volumes().get(named.name()))
@@ -70,7 +68,7 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
         boolean disposable = data.isDisposable(service.getSpec().getAnnotations());
         if (data.isEphemeral() || (disposable && (records.isEmpty() || isOnlyProtected()))) {
             return as(Need.NOTHING, data.isWritableData() ? "it is disposable" : "");
-        } else if (records.stream().anyMatch(SharedVolumeRules::isShared)) {
+        } else if (records.stream().anyMatch(VolumeRecords::isShared)) {
             return as(Need.NOTHING, "it is on the cluster file system");
         } else if (TaskStates.isGlobal(service)) {
             return as(Need.NOTHING, data.isWritableData() ? "a global service has its own on each node" : "");

@@ -7,11 +7,11 @@ import io.skep.control.data.activity.ActivityLeases;
 import io.skep.control.data.activity.Holds;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.ProtectedMounts;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.ConvertedBinds;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -120,7 +120,7 @@ public record PathConversion(ConvertedPath path, String volume, List<String> rec
                         .setGeneration(1)
                         .setStack(path.getStack())
                         .setNodeId(path.getNodeId())
-                        .setNodeName(VolumeRecords.nodeName(state, path.getNodeId()))
+                        .setNodeName(Nodes.name(state, path.getNodeId()))
                         .setData(VolumeRecord.Data.ADOPTED)
                         .putAllLabels(ConvertedBinds.labels(path))
                         .setProtection(VolumeProtection.newBuilder().setConverted(path))

@@ -7,18 +7,19 @@ import io.skep.control.data.activity.ActivitySupervisor;
 import io.skep.control.data.activity.Holds;
 import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.volume.MovedCheckpoints;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.RestoredVolumes;
 import io.skep.control.data.volume.SetAsideRecords;
-import io.skep.control.data.volume.SharedVolumeRules;
-import io.skep.control.data.volume.UpdateOperations;
 import io.skep.control.data.volume.VolumeAdoption;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -145,7 +146,7 @@ public final class VolumeRenames {
     private static @Nullable String obstacle(VolumeRecord volume, Node node) {
 
         String subject = "volume " + volume.getName();
-        if (SharedVolumeRules.isShared(volume)) {
+        if (VolumeRecords.isShared(volume)) {
             return subject + " is shared; stop its services, and move the files in shared-volume-root";
         } else if (!volume.getHostPath().isEmpty()) {
             return subject + " is the host path " + volume.getHostPath() + "; use skep volume import or export";
@@ -214,7 +215,7 @@ public final class VolumeRenames {
                 .setNodeId(rename.getNodeId())
                 .addVolumes(VolumeRecords.newClaim(from, List.of()))
                 .addVolumes(VolumeRecords.newClaim(to, List.of()).toBuilder()
-                        .setGeneration(RestoredVolumes.nextGeneration(to)))
+                        .setGeneration(VolumeCopies.nextGeneration(to)))
                 .setRename(VolumeOperation.Rename.newBuilder()
                         .setKeptName(rename.getKeptName())
                         .putAllLabels(to.getLabelsMap()))
@@ -225,10 +226,7 @@ public final class VolumeRenames {
         ClusterState state = transaction.state();
         Node node = state.nodes().get(rename.getNodeId());
         if (report.getState() == VolumeReport.State.FAILED) {
-            fail(
-                    transaction,
-                    rename,
-                    "node " + VolumeRecords.nodeName(state, rename.getNodeId()) + ": " + report.getError());
+            fail(transaction, rename, "node " + Nodes.name(state, rename.getNodeId()) + ": " + report.getError());
         } else if (report.getState() == VolumeReport.State.SUCCEEDED && node != null) {
             complete(transaction, now, rename, node);
         }
@@ -245,7 +243,7 @@ public final class VolumeRenames {
         // No snapshot under the new name has this data.
         transaction.put(Kind.VOLUME, to.clearLastBackup().clearBackupError().build());
         VolumeRecord.Builder left = ended(
-                        VolumeRecords.withoutCopy(VolumeRecords.released(state, from, now), node.getId()),
+                        VolumeCopies.withoutCopy(VolumeRecords.released(state, from, now), node.getId()),
                         Phase.COMPLETED)
                 .clearBackupError();
         if (rename.hasSetAside()) {
@@ -253,7 +251,7 @@ public final class VolumeRenames {
             return;
         }
         transaction.put(Kind.VOLUME, left.setRenamedTo(rename.getTo()).build());
-        UpdateOperations.follow(transaction, from, to.build());
+        MovedCheckpoints.follow(transaction, from, to.build());
     }
 
     public static void fail(Transaction transaction, VolumeRename rename, String error) {

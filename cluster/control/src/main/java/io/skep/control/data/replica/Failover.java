@@ -9,6 +9,7 @@ import io.skep.control.data.move.MoveTargetCheck;
 import io.skep.control.data.move.VolumeGroup;
 import io.skep.control.data.move.VolumeGroups;
 import io.skep.control.data.replica.FailoverRules.Obstacle;
+import io.skep.control.data.volume.MovedCheckpoints;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
@@ -81,7 +82,7 @@ public final class Failover {
                 && !set.shared().hasLostAt()
                 && set.shared().getRejectedIdsList().contains(standbyId)) {
             // A failover would be tried, but nothing shows that the copy is still there.
-            text = "standby " + VolumeRecords.nodeName(state, standbyId) + " has failed to refresh its copy";
+            text = "standby " + Nodes.name(state, standbyId) + " has failed to refresh its copy";
         }
         // The copy is oldest just before the next pass completes.
         Instant lostAt = set.shared().hasLostAt()
@@ -272,7 +273,7 @@ public final class Failover {
         for (VolumeRecord volume : volumes) {
             if (Replicas.isReplicated(volume)) {
                 VolumeRecord leaving = withSet || returning ? volume : PeriodicCopies.leavingHome(volume);
-                Replicas.putMoved(transaction, volume, Replicas.swapped(state, leaving, State.ALONE, now));
+                MovedCheckpoints.putMoved(transaction, volume, Replicas.swapped(state, leaving, State.ALONE, now));
             } else {
                 PeriodicCopies.put(
                         transaction,
@@ -309,7 +310,7 @@ public final class Failover {
                 now,
                 new Subject("volume", first.getName(), first.getName()),
                 (group.volumes().size() == 1 ? "volume " : "volumes ") + names + ": failed over from " + primary
-                        + " to " + VolumeRecords.nodeName(state, PeriodicCopies.standbyId(first)),
+                        + " to " + Nodes.name(state, PeriodicCopies.standbyId(first)),
                 details,
                 "there is one current copy until " + primary
                         + " returns or is replaced as the standby\nskep volume ls");

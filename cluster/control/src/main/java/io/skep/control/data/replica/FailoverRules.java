@@ -56,7 +56,7 @@ final class FailoverRules {
         if (unfit != null) {
             return new Obstacle(
                     ObstacleCode.STANDBY_UNFIT,
-                    "standby " + VolumeRecords.nodeName(state, standbyId) + " cannot take over: " + unfit);
+                    "standby " + Nodes.name(state, standbyId) + " cannot take over: " + unfit);
         }
         Obstacle lagging = lagging(state, group, standbyId);
         if (lagging != null) {
@@ -67,7 +67,7 @@ final class FailoverRules {
             if (set == null && Replicas.pair(volume).getManual()) {
                 return new Obstacle(
                         ObstacleCode.STANDBY_NEEDED_FOR_QUORUM,
-                        "standby " + VolumeRecords.nodeName(state, standbyId)
+                        "standby " + Nodes.name(state, standbyId)
                                 + " is needed for the quorum, so the volume survives"
                                 + " the loss of that node, but not of its primary; an automatic failover needs three managers, or a standby that is no manager");
             } else if (update != null) {

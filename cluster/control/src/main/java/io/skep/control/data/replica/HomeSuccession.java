@@ -1,7 +1,7 @@
 package io.skep.control.data.replica;
 
 import io.skep.control.data.volume.PeriodicCopies;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -67,7 +67,7 @@ final class HomeSuccession {
         }
         String formerId = volume.getPeriodic().getHomeId();
         VolumeRecord.Builder record = volume.toBuilder();
-        if (!VolumeRecords.hasStaleCopy(volume, successor.getId())) {
+        if (!VolumeCopies.hasStaleCopy(volume, successor.getId())) {
             record.getStaleCopiesBuilderList().stream()
                     .filter(copy -> copy.getNodeId().equals(formerId))
                     .forEach(copy -> copy.setNodeId(successor.getId()));

@@ -225,8 +225,7 @@ public final class PeriodicCommands {
                         .allMatch(volume -> Replicas.primary(Replicas.pair(volume)) == Replicas.Primary.WORKING)) {
             return source + " is up; to lose nothing, run \"skep volume move "
                     + set.first().getName() + " --to "
-                    + ShellWords.quote(
-                            VolumeRecords.nodeName(state, copy.getLocation().getNodeId())) + "\"";
+                    + ShellWords.quote(Nodes.name(state, copy.getLocation().getNodeId())) + "\"";
         } else if (ProtoTimes.instant(copy.getAsOf()).isBefore(ProtoTimes.instant(command.getAsOf()))) {
             return "its copy is from " + PeriodicCopies.time(copy)
                     + ", which is earlier than was confirmed; run the command again";

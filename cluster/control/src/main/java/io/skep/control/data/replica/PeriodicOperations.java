@@ -3,6 +3,7 @@ package io.skep.control.data.replica;
 import io.skep.common.text.ControlCharacters;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -171,7 +172,7 @@ public final class PeriodicOperations {
                 .setSetId(PeriodicCopies.set(volume).getId())
                 .setStack(volume.getStack())
                 .setPeerId(peerId)
-                .setPeerName(VolumeRecords.nodeName(state, peerId))
+                .setPeerName(Nodes.name(state, peerId))
                 .setPeerAddress(peer == null ? "" : peer.getStatus().getAddr());
     }
 
@@ -296,6 +297,6 @@ public final class PeriodicOperations {
     }
 
     static String error(ClusterState state, VolumeReport report) {
-        return "node " + VolumeRecords.nodeName(state, report.getNodeId()) + ": " + report.getError();
+        return "node " + Nodes.name(state, report.getNodeId()) + ": " + report.getError();
     }
 }

@@ -11,7 +11,7 @@ import io.skep.control.data.move.VolumeMover;
 import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.RestoredVolumes;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.deployment.update.UpdateFailover;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -72,10 +72,10 @@ final class PeriodicPasses {
         String targetId = set.shared().getTarget().getNodeId();
         for (String nodeId : List.of(set.sourceId(), targetId)) {
             if (Nodes.isLost(state, nodeId)) {
-                return "node " + VolumeRecords.nodeName(state, nodeId) + ", which is down";
+                return "node " + Nodes.name(state, nodeId) + ", which is down";
             }
         }
-        String target = "node " + VolumeRecords.nodeName(state, targetId);
+        String target = "node " + Nodes.name(state, targetId);
         Activities activities = new Activities(state);
         for (VolumeRecord volume : set.volumes()) {
             for (Activity activity : activities.on(volume.getName())) {
@@ -274,7 +274,7 @@ final class PeriodicPasses {
                         && PeriodicOperations.isInPlace(volume, kept)))
                 .toList();
         return PeriodicCopies.with(
-                VolumeRecords.withoutCopy(volume, target.getNodeId()),
+                VolumeCopies.withoutCopy(volume, target.getNodeId()),
                 next -> next.clearKept().addAllKept(left));
     }
 

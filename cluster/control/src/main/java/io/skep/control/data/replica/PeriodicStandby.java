@@ -4,7 +4,7 @@ import io.skep.control.data.move.MoveTargetCheck;
 import io.skep.control.data.move.VolumeGroup;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -92,7 +92,7 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
         PeriodicSetState shared = set.shared();
         boolean hasData = node.getId().equals(holderId())
                 || (!shared.getRejectedIdsList().contains(node.getId())
-                        && (shared.getPasses() > 0 || VolumeRecords.hasStaleCopy(set.first(), node.getId())));
+                        && (shared.getPasses() > 0 || VolumeCopies.hasStaleCopy(set.first(), node.getId())));
         return hasData
                 && !(shared.hasUnfitSince()
                         && isDue.test(ProtoTimes.instant(shared.getUnfitSince()).plus(StandbyChoice.ABSENCE_MAX)));

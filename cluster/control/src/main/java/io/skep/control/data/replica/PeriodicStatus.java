@@ -3,6 +3,7 @@ package io.skep.control.data.replica;
 import io.skep.common.text.ByteSizes;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.PeriodicPass;
 import io.skep.wire.PeriodicSetState;
@@ -17,7 +18,7 @@ public final class PeriodicStatus {
     /** Returns what the cluster is doing about a volume's copies, or why it cannot. Reads all volume records. */
     public static String describe(ClusterState state, VolumeRecord volume) {
         PeriodicSetState shared = PeriodicCopies.set(volume);
-        String standby = VolumeRecords.nodeName(state, PeriodicCopies.standbyId(volume));
+        String standby = Nodes.name(state, PeriodicCopies.standbyId(volume));
         if (!volume.getPeriodic().hasSet()) {
             return PeriodicCopies.isWanted(volume) ? "waiting for its first task" : "not replicated";
         } else if (shared.hasTakeover()) {
@@ -41,7 +42,7 @@ public final class PeriodicStatus {
             return "no node can be its standby" + (shared.getError().isEmpty() ? "" : " (" + shared.getError() + ")");
         } else if (pass != null && (shared.getError().isEmpty() || pass.getBytes() > 0)) {
             return "copying to "
-                    + VolumeRecords.nodeName(state, shared.getTarget().getNodeId())
+                    + Nodes.name(state, shared.getTarget().getNodeId())
                     + (pass.getTotalBytes() == 0
                             ? ""
                             : ": " + ByteSizes.format(pass.getBytes()) + " of "

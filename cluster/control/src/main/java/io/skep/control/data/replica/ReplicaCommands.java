@@ -7,7 +7,7 @@ import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.ReplicaObstacles;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.RestoredVolumes;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -104,7 +104,7 @@ public final class ReplicaCommands {
                 .toList()
                 .getLast();
         VolumeRecord.Builder next =
-                VolumeRecords.withoutCopy(Replicas.withoutRetired(released, chosen::equals), node.getId()).toBuilder()
+                VolumeCopies.withoutCopy(Replicas.withoutRetired(released, chosen::equals), node.getId()).toBuilder()
                         .setNodeId(node.getId())
                         .setNodeName(DisplayFormat.name(node))
                         .setData(VolumeRecord.Data.ADOPTED);
@@ -136,7 +136,7 @@ public final class ReplicaCommands {
                 .clearStaleCopies()
                 .clearLabels()
                 .setData(VolumeRecord.Data.NEW)
-                .setGeneration(RestoredVolumes.nextGeneration(volume));
+                .setGeneration(VolumeCopies.nextGeneration(volume));
         next.getReplicationBuilder().clearWanted().clearLabelled().setRemoving(true);
         transaction.put(Kind.VOLUME, next.build());
     }

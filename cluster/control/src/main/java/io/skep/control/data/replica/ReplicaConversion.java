@@ -7,6 +7,7 @@ import io.skep.control.data.activity.ActivityConflict;
 import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.activity.Holds;
 import io.skep.control.data.activity.RecordedActivities;
+import io.skep.control.data.volume.MovedCheckpoints;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.RestoredVolumes;
 import io.skep.control.data.volume.VolumeRecords;
@@ -165,7 +166,7 @@ final class ReplicaConversion {
             }
             case SUCCEEDED -> {
                 if (Replicas.pair(volume).getLast()) {
-                    Replicas.putMoved(transaction, volume, completed(state, volume, now));
+                    MovedCheckpoints.putMoved(transaction, volume, completed(state, volume, now));
                 }
             }
             case FAILED ->

@@ -23,7 +23,7 @@ public final class ReplicaStatus {
     public static String describe(ClusterState state, VolumeRecord volume) {
         VolumeReplication replication = volume.getReplication();
         ReplicaPair pair = replication.getPair();
-        String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
+        String standby = Nodes.name(state, pair.getStandbyId());
         if (!Replicas.isConverting(volume) && replication.getWanted() != replication.hasPair()) {
             Activity blocker = ReplicaConversion.blocker(state, volume);
             return replication.getError().isEmpty()
@@ -53,7 +53,7 @@ public final class ReplicaStatus {
 
     private static String alone(ClusterState state, VolumeRecord volume) {
         ReplicaPair pair = Replicas.pair(volume);
-        String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
+        String standby = Nodes.name(state, pair.getStandbyId());
         if (pair.getStandbyId().isEmpty()) {
             return "no node can be its standby" + (pair.getObstacle().isEmpty() ? "" : " (" + pair.getObstacle() + ")");
         }

@@ -2,7 +2,7 @@ package io.skep.control.data.replica;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.data.activity.Activities;
-import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.data.mount.VolumeLabels;
 import io.skep.control.data.move.MoveTargetCheck;
 import io.skep.control.data.move.VolumeGroup;
@@ -67,7 +67,7 @@ public final class ReplicaSupervisor implements Loop {
     }
 
     private static boolean isLabelled(VolumeRecord volume) {
-        return volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(NamedMount.REPLICATED);
+        return volume.getLabelsOrDefault(SkepLabel.VOLUME.key(), "").equals(VolumeKinds.REPLICATED);
     }
 
     @Override

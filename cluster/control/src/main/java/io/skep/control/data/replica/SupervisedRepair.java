@@ -7,7 +7,6 @@ import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.activity.SupervisedOperation;
 import io.skep.control.data.activity.SupervisedStep;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Nodes;
@@ -57,7 +56,7 @@ public record SupervisedRepair(VolumeRecord volume) implements SupervisedOperati
     private static @Nullable String refusal(ClusterState state, VolumeRecord volume, String fromId) {
         ReplicaPair pair = Replicas.pair(volume);
         Node owner = state.nodes().get(volume.getNodeId());
-        String from = VolumeRecords.nodeName(state, fromId);
+        String from = Nodes.name(state, fromId);
         if (!Replicas.isReplicated(volume) || Replicas.isConverting(volume)) {
             return "it is not replicated synchronously, so it has no file system of its own";
         } else if (owner == null || !Nodes.isReady(state, owner.getId()) || pair.getState() == State.RECOVERING) {

@@ -6,7 +6,7 @@ import io.skep.control.data.move.Switchover;
 import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -168,7 +168,7 @@ final class Takeovers {
     /** Part of the copy may be in place. Unless the source has just been read, the rest is kept too. */
     private static VolumeRecord usedUp(VolumeRecord volume, boolean sourceIsSound, Instant now) {
         String standbyId = PeriodicCopies.standbyId(volume);
-        VolumeRecord marked = VolumeRecords.withoutCopy(volume, standbyId).toBuilder()
+        VolumeRecord marked = VolumeCopies.withoutCopy(volume, standbyId).toBuilder()
                 .addStaleCopies(StaleCopy.newBuilder()
                         .setNodeId(standbyId)
                         .setGeneration(volume.getGeneration())

@@ -4,7 +4,6 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.common.label.StackLabels;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
-import io.skep.control.data.mount.ServiceSlots;
 import io.skep.control.data.volume.VolumePlacement;
 import io.skep.control.model.TaskStates;
 import io.skep.control.service.dependency.DependencyStartup;
@@ -100,7 +99,7 @@ public record ClusterApp(String name, boolean isStack, List<Service> services) {
     static List<Task> tasksOrNext(ClusterState state, Service service) {
         List<Task> tasks = new ArrayList<>(placedTasks(state, service));
         if (NamedMount.mayHaveAny(service) && !TaskStates.isGlobal(service)) {
-            Set<Long> idle = new TreeSet<>(ServiceSlots.withData(state, service));
+            Set<Long> idle = new TreeSet<>(NamedMount.slotsWithData(state, service));
             tasks.forEach(task -> idle.remove(task.getSlot()));
             idle.forEach(slot -> tasks.add(StandbyTaskSpecs.next(state, service, slot)));
         }

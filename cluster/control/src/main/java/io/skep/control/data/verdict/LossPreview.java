@@ -4,7 +4,7 @@ import io.skep.apitypes.balance.LossForecast;
 import io.skep.apitypes.balance.LossForecast.AppOutcome;
 import io.skep.common.label.StackLabels;
 import io.skep.control.data.mount.ProtectedProjects;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.service.dependency.DependencyStartup;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -133,7 +133,7 @@ public final class LossPreview {
                 effects.stream()
                         .map(LossEffect::targetId)
                         .filter(id -> !id.isEmpty())
-                        .map(id -> VolumeRecords.nodeName(state, id))
+                        .map(id -> Nodes.name(state, id))
                         .distinct()
                         .sorted()
                         .toList(),

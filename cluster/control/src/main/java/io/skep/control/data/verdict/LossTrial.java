@@ -9,7 +9,6 @@ import io.skep.control.data.volume.DataArchitecture;
 import io.skep.control.data.volume.MountStorage;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.ImageCopies;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.NodeCapabilities;
@@ -233,16 +232,13 @@ final class LossTrial {
         return LossEffect.waits(
                 service,
                 next.reason(),
-                reserves
-                        ? "free resources on "
-                                + VolumeRecords.nodeName(state, PeriodicCopies.standbyId(volumes.getFirst()))
-                        : "");
+                reserves ? "free resources on " + Nodes.name(state, PeriodicCopies.standbyId(volumes.getFirst())) : "");
     }
 
     /** Returns the effect on a protected project of the lost node. */
     LossForecast.App ofProject(VolumeRecord recipe) {
         Failover.Outlook outlook = outlooks.get(recipe.getName());
-        String standby = VolumeRecords.nodeName(state, PeriodicCopies.standbyId(recipe));
+        String standby = Nodes.name(state, PeriodicCopies.standbyId(recipe));
         ProtectedProject project = recipe.getProject();
         String obstacle = outlook == null || !PeriodicCopies.hasCopy(recipe)
                 ? SingleCopy.status(state, recipe)

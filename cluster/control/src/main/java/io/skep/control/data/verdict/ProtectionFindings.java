@@ -114,7 +114,7 @@ public final class ProtectionFindings {
                             down + "its standby cannot take over: " + obstacle,
                             wait));
         } else if (!outlook.unattended()) {
-            String standby = VolumeRecords.nodeName(state, PeriodicCopies.standbyId(volume));
+            String standby = Nodes.name(state, PeriodicCopies.standbyId(volume));
             add(
                     key,
                     new Finding(
@@ -200,7 +200,7 @@ public final class ProtectionFindings {
         String name = ShellWords.quote(volume.getName());
         // The home of a replica gets every write, so nothing there is out of date.
         if (PeriodicCopies.isAway(volume) && !Replicas.isReplicated(volume)) {
-            String home = VolumeRecords.nodeName(state, volume.getPeriodic().getHomeId());
+            String home = Nodes.name(state, volume.getPeriodic().getHomeId());
             add(
                     "home " + home,
                     new Finding(
@@ -232,7 +232,7 @@ public final class ProtectionFindings {
                                     "skep volume replicate " + name + " --forget-kept")));
         }
         for (CompleteCopy copy : volume.getPeriodic().getAbandonedList()) {
-            String node = VolumeRecords.nodeName(state, copy.getLocation().getNodeId());
+            String node = Nodes.name(state, copy.getLocation().getNodeId());
             add(
                     "unused " + name + " " + node,
                     new Finding(
@@ -273,7 +273,7 @@ public final class ProtectionFindings {
                         kept.getLasting() ? Severity.WARNING : Severity.NOTICE,
                         subject(volume),
                         SingleCopy.title(volume) + " was emptied or replaced; node "
-                                + VolumeRecords.nodeName(state, kept.getNodeId()) + " keeps its former files in volume "
+                                + Nodes.name(state, kept.getNodeId()) + " keeps its former files in volume "
                                 + kept.getLocation()
                                 + (expires
                                         ? " until "
@@ -308,7 +308,7 @@ public final class ProtectionFindings {
         for (List<Kept> notice : notices.values()) {
             Kept first = notice.getFirst();
             List<String> places = notice.stream().map(Kept::place).distinct().toList();
-            String node = "node " + VolumeRecords.nodeName(state, first.files().getNodeId());
+            String node = "node " + Nodes.name(state, first.files().getNodeId());
             String message = places.size() == 1
                     ? node + " keeps old data of " + SingleCopy.title(first.volume()) + " in " + first.place()
                             + describeNewer(first.files())

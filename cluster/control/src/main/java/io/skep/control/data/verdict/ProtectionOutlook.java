@@ -14,7 +14,6 @@ import io.skep.control.data.replica.Failover;
 import io.skep.control.data.replica.Standbys;
 import io.skep.control.data.volume.CpuShortfall;
 import io.skep.control.data.volume.PeriodicCopies;
-import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.data.volume.VolumePlacement;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Lookups;
@@ -111,7 +110,7 @@ public final class ProtectionOutlook {
     private void checkProject(VolumeRecord recipe) {
         ProtectedProject project = recipe.getProject();
         if (!project.getStandbyProblem().isEmpty()) {
-            obstacles.add("standby " + VolumeRecords.nodeName(state, PeriodicCopies.standbyId(recipe)) + ": "
+            obstacles.add("standby " + Nodes.name(state, PeriodicCopies.standbyId(recipe)) + ": "
                     + project.getStandbyProblem());
         }
     }
@@ -237,7 +236,7 @@ public final class ProtectionOutlook {
                         !scope.services().contains(service) && networks(service).anyMatch(networks::contains))
                 .filter(service -> NamedMount.ofAllSlots(state, service).stream()
                         .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
-                        .anyMatch(volume -> method(volume) == Method.NONE && !SharedVolumeRules.isShared(volume)))
+                        .anyMatch(volume -> method(volume) == Method.NONE && !VolumeRecords.isShared(volume)))
                 .map(DisplayFormat::serviceName)
                 .sorted()
                 .toList();

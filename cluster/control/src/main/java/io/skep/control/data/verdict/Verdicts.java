@@ -167,9 +167,7 @@ public final class Verdicts {
         long more = single.stream().map(SingleCopy::title).distinct().count() - 1;
         String node = first.nodeId().isEmpty()
                 ? ""
-                : volume == null
-                        ? VolumeRecords.nodeName(state, first.nodeId())
-                        : VolumeRecords.ownerName(state, volume);
+                : volume == null ? Nodes.name(state, first.nodeId()) : VolumeRecords.ownerName(state, volume);
         String why = volume == null
                 ? ""
                 : first.isCopyWanted()

@@ -3,10 +3,10 @@ package io.skep.control.data.volume;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.AnonymousVolumeNames;
 import io.skep.common.volume.MountLabels;
-import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -36,7 +36,7 @@ public final class AnonymousVolumes {
             return task;
         }
         Task.Builder named = task.toBuilder();
-        BackupMounts.imageVolumes(task.getSpec(), task.getServiceAnnotations()).stream()
+        MountData.listedImageVolumes(task.getSpec(), task.getServiceAnnotations()).stream()
                 .filter(mount -> VolumeRecords.claim(
                                 task,
                                 AnonymousVolumeNames.of(
@@ -81,7 +81,7 @@ public final class AnonymousVolumes {
             return;
         }
         volume.setNodeId(latest.getNodeId())
-                .setNodeName(VolumeRecords.nodeName(state, latest.getNodeId()))
+                .setNodeName(Nodes.name(state, latest.getNodeId()))
                 .setData(hasStarted(latest) ? VolumeRecord.Data.ESTABLISHED : VolumeRecord.Data.NEW);
         // Any other task has an anonymous volume of its own, and is replaced.
         VolumeAdoption.claim(
@@ -94,7 +94,7 @@ public final class AnonymousVolumes {
     /** A label may list a path at which the image has no volume. */
     private static boolean lacks(Task task, NamedMount mount) {
         return hasStarted(task)
-                && BackupMounts.imageVolumes(task.getSpec(), task.getServiceAnnotations())
+                && MountData.listedImageVolumes(task.getSpec(), task.getServiceAnnotations())
                         .contains(mount.mount())
                 && task.getStatus().getContainer().getAnonymousVolumesList().stream()
                         .noneMatch(volume -> MountLabels.normalized(volume.getTarget())

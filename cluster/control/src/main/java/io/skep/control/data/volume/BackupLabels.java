@@ -1,7 +1,7 @@
 package io.skep.control.data.volume;
 
 import io.skep.common.label.SkepLabel;
-import io.skep.control.data.mount.BackupMounts;
+import io.skep.control.data.mount.MountLabelChecks;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -47,7 +47,7 @@ public final class BackupLabels {
      */
     public static void check(ServiceSpec spec) {
         check(spec.getAnnotations().getLabelsMap());
-        BackupMounts.check(spec);
+        MountLabelChecks.check(spec);
         checkTargets(spec, SkepLabel.BACKUP_DISPOSABLE);
         checkTargets(spec, SkepLabel.BACKUP_ELSEWHERE);
         for (Mount mount : spec.getTask().getContainer().getMountsList()) {

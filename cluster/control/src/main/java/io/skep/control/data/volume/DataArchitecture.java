@@ -1,6 +1,7 @@
 package io.skep.control.data.volume;
 
 import io.skep.common.image.CpuArchitecture;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ public final class DataArchitecture {
     public static @Nullable String warning(ClusterState state, String sourceId, String targetId) {
         return differs(state, sourceId, targetId)
                 ? "the data was written on " + of(state, sourceId) + ", but node "
-                        + VolumeRecords.nodeName(state, targetId) + " is " + of(state, targetId)
+                        + Nodes.name(state, targetId) + " is " + of(state, targetId)
                         + "; a database may return wrong results there until you rebuild its indexes or load a dump"
                 : null;
     }

@@ -6,6 +6,7 @@ import io.skep.control.data.DataRecords;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataUse;
@@ -125,7 +126,7 @@ public record DataMount(
                 .setTarget(target)
                 .setSlot(slot)
                 .setNodeId(task.getNodeId())
-                .setNodeName(VolumeRecords.nodeName(state, task.getNodeId()))
+                .setNodeName(Nodes.name(state, task.getNodeId()))
                 .setServiceId(task.getServiceId())
                 .setPerNode(perNode && !pinned)
                 .setPinned(pinned)

@@ -8,6 +8,7 @@ import io.skep.control.data.DataRecords;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.ManagedBinds;
+import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -82,7 +83,7 @@ public final class HostPathMoves {
             return null;
         }
         for (Service service : state.services().values()) {
-            for (Mount mount : ManagedBinds.binds(service.getSpec().getTask()).toList()) {
+            for (Mount mount : MountData.fixedBinds(service.getSpec().getTask()).toList()) {
                 String path = MountLabels.normalized(mount.getSource());
                 if (DataRecords.covers(volume, path)
                         && !TaskStates.isJob(service)
@@ -163,7 +164,7 @@ public final class HostPathMoves {
             return List.of();
         }
         List<VolumeRecord> found = new ArrayList<>();
-        for (Mount mount : ManagedBinds.binds(task.getSpec()).toList()) {
+        for (Mount mount : MountData.fixedBinds(task.getSpec()).toList()) {
             // The data records serve as an index by path.
             for (String path = MountLabels.normalized(mount.getSource());
                     !path.isEmpty();

@@ -7,7 +7,7 @@ import io.skep.common.volume.ImageVolumeChange;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.MountData;
-import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
@@ -171,7 +171,7 @@ public final class KeptImageVolumes {
     }
 
     private static Stream<String> listed(TaskSpec task, Annotations service) {
-        return BackupMounts.imageVolumes(task, service).stream().map(Mount::getTarget);
+        return MountData.listedImageVolumes(task, service).stream().map(Mount::getTarget);
     }
 
     private static void mount(ServiceSpec.Builder spec, String target) {
@@ -192,7 +192,7 @@ public final class KeptImageVolumes {
         if (spec.hasGlobal()
                 && MountData.declared(spec.getTask()).stream()
                         .anyMatch(data -> data.isKeepable()
-                                && NamedMount.label(data.mount()).isEmpty())) {
+                                && VolumeKinds.label(data.mount()).isEmpty())) {
             addKeepLabel(spec);
         }
     }

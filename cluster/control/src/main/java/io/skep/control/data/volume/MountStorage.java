@@ -36,7 +36,7 @@ public record MountStorage(String name, Location kind) {
         for (VolumeRecord volume : VolumePlacement.of(state, task).volumes()) {
             if (volume.getName().equals(name)) {
                 return new MountStorage(
-                        volume.getName(), SharedVolumeRules.isShared(volume) ? Location.SHARED : Location.PINNED);
+                        volume.getName(), VolumeRecords.isShared(volume) ? Location.SHARED : Location.PINNED);
             }
         }
         Service service = state.services().get(task.getServiceId());

@@ -6,6 +6,7 @@ import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityConflict;
 import io.skep.control.data.activity.Holds;
 import io.skep.control.data.activity.RecordedActivities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -145,8 +146,7 @@ public final class Move {
                 }
             }
             case FAILED -> {
-                String error = "node " + VolumeRecords.nodeName(transaction.state(), report.getNodeId()) + ": "
-                        + report.getError();
+                String error = "node " + Nodes.name(transaction.state(), report.getNodeId()) + ": " + report.getError();
                 if (report.getRetryable()) {
                     retry(error);
                 } else {
@@ -166,7 +166,7 @@ public final class Move {
     }
 
     public void hold() {
-        String reason = "it is being moved to " + VolumeRecords.nodeName(transaction.state(), move.getTargetId());
+        String reason = "it is being moved to " + Nodes.name(transaction.state(), move.getTargetId());
         write(enter(Phase.STOPPING), volume -> Holds.place(volume, move.getId(), reason, now));
     }
 
@@ -174,7 +174,7 @@ public final class Move {
     public void startFinalCopy() {
         write(
                 enter(Phase.FINAL_COPY),
-                volume -> VolumeRecords.hasStaleCopy(volume, move.getTargetId())
+                volume -> VolumeCopies.hasStaleCopy(volume, move.getTargetId())
                         ? volume
                         : volume.toBuilder()
                                 .addStaleCopies(StaleCopy.newBuilder()
@@ -205,12 +205,12 @@ public final class Move {
                     released(before).toBuilder().setMove(completed()).build();
             if (Replicas.isReplicated(volume)) {
                 VolumeRecord leaving = drainsOnlyReplicas ? PeriodicCopies.leavingHome(volume) : volume;
-                Replicas.putMoved(
+                MovedCheckpoints.putMoved(
                         transaction, before, Replicas.swapped(state, leaving, ReplicaPair.State.IN_SYNC, now));
             } else {
                 PeriodicCopies.put(
                         transaction,
-                        StaleCopyReaper.withExpiry(
+                        VolumeCopies.withExpiry(
                                 PeriodicCopies.takenOver(state, volume, move.getDraining(), now),
                                 move.getSourceId(),
                                 expiry));
@@ -237,7 +237,7 @@ public final class Move {
         Instant expiry = now.plus(ProtoTimes.duration(move.getRetention()));
         write(
                 completed().addAllSetAside(report.getSetAsideList()),
-                volume -> StaleCopyReaper.withExpiry(
+                volume -> VolumeCopies.withExpiry(
                         VolumeRecords.withOwner(state, released(volume), target, now), move.getSourceId(), expiry));
     }
 
@@ -260,7 +260,7 @@ public final class Move {
                 ended,
                 volume -> move.getSwitchover() || move.getRetainedOnTargetList().contains(volume.getName())
                         ? released(volume)
-                        : StaleCopyReaper.withExpiry(released(volume), move.getTargetId(), now));
+                        : VolumeCopies.withExpiry(released(volume), move.getTargetId(), now));
     }
 
     private VolumeMove.Builder enter(Phase phase) {

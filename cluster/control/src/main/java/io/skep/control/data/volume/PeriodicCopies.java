@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.label.StackLabels;
 import io.skep.common.text.ShellWords;
 import io.skep.control.data.activity.Holds;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -163,7 +164,7 @@ public final class PeriodicCopies {
     public static String failoverCommand(ClusterState state, VolumeRecord volume) {
         return volume.getStack().isEmpty()
                 ? "skep volume adopt " + volume.getName() + " --node "
-                        + ShellWords.quote(VolumeRecords.nodeName(state, standbyId(volume)))
+                        + ShellWords.quote(Nodes.name(state, standbyId(volume)))
                 : StackLabels.command("failover", volume.getStack());
     }
 
@@ -182,7 +183,7 @@ public final class PeriodicCopies {
                 : new VolumeObstacle(
                         WaitingReason.VOLUME_FAILOVER,
                         "volume " + volume.getName() + " is failing over to node "
-                                + VolumeRecords.nodeName(state, standbyId(volume))
+                                + Nodes.name(state, standbyId(volume))
                                 + (error.isEmpty() ? "" : "; the last attempt failed: " + error));
     }
 
@@ -190,8 +191,8 @@ public final class PeriodicCopies {
         return !hasCopy(volume)
                 ? List.of()
                 : List.of(new Hint(
-                        "use the copy on " + VolumeRecords.nodeName(state, standbyId(volume))
-                                + ", and lose the writes since " + time(copy(volume)),
+                        "use the copy on " + Nodes.name(state, standbyId(volume)) + ", and lose the writes since "
+                                + time(copy(volume)),
                         failoverCommand(state, volume)));
     }
 

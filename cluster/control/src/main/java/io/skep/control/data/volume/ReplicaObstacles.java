@@ -32,7 +32,7 @@ public final class ReplicaObstacles {
         } else if (pair.getState() == State.PROMOTING) {
             return new VolumeObstacle(
                     WaitingReason.VOLUME_FAILOVER,
-                    subject + " is failing over to node " + VolumeRecords.nodeName(state, pair.getStandbyId()));
+                    subject + " is failing over to node " + Nodes.name(state, pair.getStandbyId()));
         } else if (pair.getState() == State.RECOVERING) {
             return new VolumeObstacle(
                     WaitingReason.VOLUME_RECOVERY,
@@ -60,7 +60,7 @@ public final class ReplicaObstacles {
     private static Hint chooseReplica(ClusterState state, VolumeRecord volume) {
         List<String> left = Stream.of(volume.getNodeId(), Replicas.pair(volume).getStandbyId())
                 .filter(id -> !Nodes.isLost(state, id))
-                .map(id -> VolumeRecords.nodeName(state, id))
+                .map(id -> Nodes.name(state, id))
                 .toList();
         return left.size() == 1
                 ? new Hint(
@@ -71,7 +71,7 @@ public final class ReplicaObstacles {
 
     private static Hint adoptStandby(ClusterState state, VolumeRecord volume) {
         ReplicaPair pair = Replicas.pair(volume);
-        String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
+        String standby = Nodes.name(state, pair.getStandbyId());
         String loss = pair.hasInSyncUntil()
                 ? ", and lose the writes since "
                         + ProtoTimes.instant(pair.getInSyncUntil()).truncatedTo(ChronoUnit.SECONDS)

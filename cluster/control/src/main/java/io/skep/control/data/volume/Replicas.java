@@ -7,8 +7,6 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.Kind;
-import io.skep.store.Transaction;
 import io.skep.wire.Node;
 import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaPair;
@@ -127,12 +125,6 @@ public final class Replicas {
         });
     }
 
-    /** Stores a change, and lets the copies of safe updates, which are part of the data, follow it. */
-    public static void putMoved(Transaction transaction, VolumeRecord before, VolumeRecord after) {
-        transaction.put(Kind.VOLUME, after);
-        UpdateOperations.follow(transaction, before, after);
-    }
-
     /** Returns the next generation of a volume, in which the nodes have exchanged their roles. */
     public static VolumeRecord swapped(ClusterState state, VolumeRecord volume, State next, Instant now) {
         ReplicaPair before = pair(volume);
@@ -161,10 +153,10 @@ public final class Replicas {
         // A task that never became healthy may have written to the copy, which has the former generation's mark.
         boolean unused =
                 volume.getData() == VolumeRecord.Data.NEW && volume.getStartedGeneration() != volume.getGeneration();
-        return VolumeRecords.withoutCopy(volume, ownerId).toBuilder()
+        return VolumeCopies.withoutCopy(volume, ownerId).toBuilder()
                 .setNodeId(ownerId)
-                .setNodeName(VolumeRecords.nodeName(state, ownerId))
-                .setGeneration(RestoredVolumes.nextGeneration(volume))
+                .setNodeName(Nodes.name(state, ownerId))
+                .setGeneration(VolumeCopies.nextGeneration(volume))
                 .setData(unused ? VolumeRecord.Data.NEW : VolumeRecord.Data.ADOPTED)
                 .build();
     }
@@ -276,7 +268,7 @@ public final class Replicas {
                 (isReplicated(volume) ? volume : withoutPair(volume, Action.KEEP, Action.KEEP)).toBuilder();
         next.getReplicationBuilder().getRetiredBuilderList().forEach(replica -> replica.setAction(Action.KEEP));
         if (isReplicated(volume)) {
-            next.setGeneration(RestoredVolumes.nextGeneration(volume) + lost.toSeconds());
+            next.setGeneration(VolumeCopies.nextGeneration(volume) + lost.toSeconds());
             next.getReplicationBuilder()
                     .getPairBuilder()
                     .setState(State.RECOVERING)

@@ -44,17 +44,13 @@ public final class RestoredVolumes {
                     .setNewest(known)
                     // A generation lasts longer than a second, so this skips every number that the lost cluster could
                     // have used.
-                    .setNext(nextGeneration(volume) + lost.toSeconds())
+                    .setNext(VolumeCopies.nextGeneration(volume) + lost.toSeconds())
                     .clearUsed();
         }
         return Replicas.hasReplicas(volume)
                 ? Replicas.restored(
                         Replicas.isReplicated(volume) ? idle.clearRestored().build() : idle.build(), lost)
                 : idle.build();
-    }
-
-    public static long nextGeneration(VolumeRecord volume) {
-        return Math.max(volume.getGeneration() + 1, volume.getRestored().getNext());
     }
 
     /** Returns whether the record is restored, and neither a task nor an administrator has relied on it since. */
@@ -103,7 +99,7 @@ public final class RestoredVolumes {
         if (hasConflict(volume)) {
             return new VolumeObstacle(
                     WaitingReason.VOLUME_AMBIGUOUS,
-                    "node " + VolumeRecords.nodeName(state, volume.getRestored().getConflictNodeId())
+                    "node " + Nodes.name(state, volume.getRestored().getConflictNodeId())
                             + " has a copy of volume " + name + " that is newer than the restored cluster state, but"
                             + " another copy may have writes that it lacks",
                     new Hint(

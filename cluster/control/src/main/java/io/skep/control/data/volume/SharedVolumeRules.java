@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.text.ShellWords;
 import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.data.mount.NamedMount;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
@@ -29,10 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharedVolumeRules {
     private SharedVolumeRules() {}
-
-    public static boolean isShared(VolumeRecord volume) {
-        return volume.getKind() == VolumeRecord.Kind.SHARED;
-    }
 
     /** Returns whether a node's task is the current writer of all shared volumes that it writes to. */
     public static boolean mayWrite(ClusterState state, String nodeId, String taskId) {
@@ -71,7 +68,7 @@ public final class SharedVolumeRules {
 
     /** Returns whether a task waits to start on a node that no longer has the volume's file system. */
     public static boolean isStranded(ClusterState state, VolumeRecord volume, Task task) {
-        return isShared(volume)
+        return VolumeRecords.isShared(volume)
                 && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE
                 && !hasFileSystem(state, volume, task.getNodeId());
     }
@@ -79,7 +76,7 @@ public final class SharedVolumeRules {
     /** Returns why a mount keeps its task pending on all nodes, or null. */
     static @Nullable VolumeObstacle obstacle(ClusterState state, VolumeRecord volume, NamedMount mount) {
         String name = volume.getName();
-        if (!isShared(volume)) {
+        if (!VolumeRecords.isShared(volume)) {
             return mount.isShared()
                     ? new VolumeObstacle(
                             WaitingReason.VOLUME_NOT_SHARED,
@@ -113,7 +110,7 @@ public final class SharedVolumeRules {
 
     /** Returns why a volume rules out a node, or null. The text is the same for all such nodes. */
     static @Nullable VolumeObstacle exclusion(ClusterState state, VolumeRecord volume, String nodeId) {
-        if (!isShared(volume) || hasFileSystem(state, volume, nodeId)) {
+        if (!VolumeRecords.isShared(volume) || hasFileSystem(state, volume, nodeId)) {
             return null;
         }
         String name = volume.getName();
@@ -136,9 +133,7 @@ public final class SharedVolumeRules {
         VolumeRecord.Builder next =
                 volume.toBuilder().setFileSystemId(fileSystemId(state.nodes().get(nodeId)));
         if (writer) {
-            next.setNodeId(nodeId)
-                    .setNodeName(VolumeRecords.nodeName(state, nodeId))
-                    .setGeneration(volume.getGeneration() + 1);
+            next.setNodeId(nodeId).setNodeName(Nodes.name(state, nodeId)).setGeneration(volume.getGeneration() + 1);
         }
         return next.build();
     }

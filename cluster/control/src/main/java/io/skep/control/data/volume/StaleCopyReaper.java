@@ -105,7 +105,7 @@ public final class StaleCopyReaper implements Loop {
     private VolumeRecord releasedIfExpired(ClusterState state, Instant now, VolumeRecord volume) {
         Instant expiry = SetAsideRecords.expiry(volume);
         return expiry != null && isDue(now, expiry) && !isMounted(state, volume)
-                ? withExpiry(VolumeRecords.released(state, volume, now), volume.getNodeId(), now)
+                ? VolumeCopies.withExpiry(VolumeRecords.released(state, volume, now), volume.getNodeId(), now)
                 : volume;
     }
 
@@ -124,7 +124,7 @@ public final class StaleCopyReaper implements Loop {
     /** Applies a node's report on the deletion of its copy. */
     public static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
         if (report.getState() == VolumeReport.State.SUCCEEDED) {
-            VolumeRecord left = VolumeRecords.withoutCopy(volume, report.getNodeId());
+            VolumeRecord left = VolumeCopies.withoutCopy(volume, report.getNodeId());
             if (SetAsideRecords.hasExpired(left)
                     && left.getStaleCopiesCount() == 0
                     && !isMounted(transaction.state(), left)
@@ -134,19 +134,8 @@ public final class StaleCopyReaper implements Loop {
                 transaction.put(Kind.VOLUME, left);
             }
         } else if (report.getState() == VolumeReport.State.FAILED) {
-            transaction.put(Kind.VOLUME, withExpiry(volume, report.getNodeId(), now.plus(RETRY_DELAY)));
+            transaction.put(Kind.VOLUME, VolumeCopies.withExpiry(volume, report.getNodeId(), now.plus(RETRY_DELAY)));
         }
-    }
-
-    /** Sets when the copy on a node, if there is one, is deleted. That of a host path is the owner's, and stays. */
-    static VolumeRecord withExpiry(VolumeRecord volume, String nodeId, Instant expiry) {
-        VolumeRecord.Builder next = volume.toBuilder();
-        for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
-            if (copy.getNodeId().equals(nodeId) && volume.getHostPath().isEmpty()) {
-                copy.setExpiresAt(ProtoTimes.timestamp(expiry)).clearDeleting();
-            }
-        }
-        return next.build();
     }
 
     @Override

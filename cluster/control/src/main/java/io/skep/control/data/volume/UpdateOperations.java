@@ -10,7 +10,6 @@ import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
-import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
@@ -81,7 +80,7 @@ public final class UpdateOperations {
 
     /** Returns the IDs of the kept copies of a node's volumes, which another stack may have mounted earlier. */
     private static List<String> keptIds(ClusterState state, NodeWork work) {
-        List<String> names = names(work);
+        List<String> names = MovedCheckpoints.names(work);
         return state.stackUpdates().values().stream()
                 .filter(update -> update.hasFinishedAt()
                         && update.getNodesList().stream().anyMatch(each -> each.getCopy() == Copy.COMPLETE)
@@ -89,63 +88,6 @@ public final class UpdateOperations {
                 .map(StackUpdate::getId)
                 .sorted()
                 .toList();
-    }
-
-    private static List<String> names(NodeWork work) {
-        return work.getVolumesList().stream().map(VolumeClaim::getName).toList();
-    }
-
-    /**
-     * Gives the complete copies of a volume the name, generation and node to which its checkpoints have gone with it.
-     */
-    public static void follow(Transaction transaction, VolumeRecord before, VolumeRecord after) {
-        for (StackUpdate update : transaction.state().stackUpdates().values()) {
-            for (int i = 0; i < update.getNodesCount(); i++) {
-                NodeWork work = update.getNodes(i);
-                int at = names(work).indexOf(before.getName());
-                if (at >= 0
-                        && work.getCopy() == Copy.COMPLETE
-                        && work.getNodeId().equals(before.getNodeId())
-                        && work.getVolumes(at).getUid().equals(before.getUid())
-                        && work.getVolumes(at).getGeneration() == before.getGeneration()) {
-                    transaction.put(Kind.STACK_UPDATE, moved(update, i, at, after));
-                    break;
-                }
-            }
-        }
-    }
-
-    private static StackUpdate moved(StackUpdate update, int workIndex, int claimIndex, VolumeRecord volume) {
-        StackUpdate.Builder next = update.toBuilder();
-        int listed = update.getVolumesList()
-                .indexOf(update.getNodes(workIndex).getVolumes(claimIndex).getName());
-        if (listed >= 0) {
-            next.setVolumes(listed, volume.getName());
-        }
-        NodeWork.Builder from = next.getNodesBuilder(workIndex).removeVolumes(claimIndex);
-        NodeWork.Builder to = next.getNodesBuilderList().stream()
-                .filter(work -> work.getNodeId().equals(volume.getNodeId()) && work.getCopy() == Copy.COMPLETE)
-                .findFirst()
-                .orElseGet(() -> next.addNodesBuilder()
-                        .setNodeId(volume.getNodeId())
-                        .setCopy(Copy.COMPLETE)
-                        .setBytes(0));
-        to.addVolumes(VolumeRecords.newClaim(volume, List.of()));
-        if (update.getPhase() == Phase.RESTORING) {
-            // A node runs each operation once, and its report on the former one would not cover this volume.
-            int attempt = 1
-                    + update.getNodesList().stream()
-                            .mapToInt(NodeWork::getAttempt)
-                            .max()
-                            .orElseThrow();
-            from.setAttempt(attempt);
-            to.setAttempt(attempt);
-        }
-        if (from.getVolumesCount() == 0) {
-            to.setBytes(to.getBytes() + from.getBytes());
-            next.removeNodes(workIndex);
-        }
-        return next.build();
     }
 
     /** Applies a report, and returns whether its operation was current. */
@@ -167,12 +109,12 @@ public final class UpdateOperations {
                             Kind.STACK_UPDATE,
                             update.toBuilder()
                                     .setNodes(i, next)
-                                    .addAllUnrestoredVolumes(names(work).stream()
+                                    .addAllUnrestoredVolumes(MovedCheckpoints.names(work).stream()
                                             .filter(report.getUnrestoredVolumesList()::contains)
                                             .toList())
                                     .build());
                     if (next.getCopy() == Copy.RESTORED) {
-                        names(work).stream()
+                        MovedCheckpoints.names(work).stream()
                                 .filter(name ->
                                         !report.getUnrestoredVolumesList().contains(name))
                                 .forEach(name -> beginGeneration(transaction, now, update, name));
@@ -197,7 +139,7 @@ public final class UpdateOperations {
         }
         VolumeRecord after = BackupRecords.rolledBack(
                 state, Replicas.nextGeneration(state, before, before.getNodeId()), undone, now);
-        Replicas.putMoved(transaction, before, after);
+        MovedCheckpoints.putMoved(transaction, before, after);
         if (VolumeRecords.isMoving(after)) {
             // The move has waited for the rollback, and takes the restored data.
             VolumeMove.Builder move = after.getMove().toBuilder();

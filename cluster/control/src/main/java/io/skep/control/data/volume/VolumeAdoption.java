@@ -2,6 +2,7 @@ package io.skep.control.data.volume;
 
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.mount.NamedMount;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -91,7 +92,7 @@ public final class VolumeAdoption {
         String owner = candidates.size() == 1 ? candidates.iterator().next() : "";
         if (!owner.isEmpty()) {
             volume.setNodeId(owner)
-                    .setNodeName(remembered.getOrDefault(owner, VolumeRecords.nodeName(state, owner)))
+                    .setNodeName(remembered.getOrDefault(owner, Nodes.name(state, owner)))
                     .setData(existing.contains(owner) ? VolumeRecord.Data.ESTABLISHED : VolumeRecord.Data.NEW);
         }
         for (String nodeId : holders) {

@@ -101,7 +101,7 @@ public final class VolumePlacement {
 
     private @Nullable VolumeRecord owned() {
         for (VolumeRecord volume : volumes) {
-            if (!volume.getNodeId().isEmpty() && !SharedVolumeRules.isShared(volume)) {
+            if (!volume.getNodeId().isEmpty() && !VolumeRecords.isShared(volume)) {
                 return volume;
             }
         }
@@ -165,7 +165,7 @@ public final class VolumePlacement {
         if (restored != null) {
             return restored;
         }
-        if (volume.getNodeId().isEmpty() || SharedVolumeRules.isShared(volume)) {
+        if (volume.getNodeId().isEmpty() || VolumeRecords.isShared(volume)) {
             return volume.getAmbiguous()
                     ? new VolumeObstacle(
                             WaitingReason.VOLUME_AMBIGUOUS,
@@ -226,8 +226,8 @@ public final class VolumePlacement {
             if (unmounted != null) {
                 return unmounted;
             }
-            if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
-                String node = VolumeRecords.nodeName(state, nodeId);
+            if (VolumeCopies.hasStaleCopy(volume, nodeId)) {
+                String node = Nodes.name(state, nodeId);
                 return new VolumeObstacle(
                         WaitingReason.VOLUME_STALE_COPY,
                         "node " + node + " has old data of volume " + volume.getName() + ", which "
@@ -238,9 +238,9 @@ public final class VolumePlacement {
         }
         for (VolumeRecord moved : HostPathMoves.around(state, task)) {
             if (!volumes.contains(moved)
-                    && (VolumeRecords.hasStaleCopy(moved, nodeId)
+                    && (VolumeCopies.hasStaleCopy(moved, nodeId)
                             || (moved.hasHold() && moved.getNodeId().equals(nodeId)))) {
-                return leftBehind(moved, VolumeRecords.nodeName(state, nodeId));
+                return leftBehind(moved, Nodes.name(state, nodeId));
             }
         }
         for (VolumeRecord volume : volumes) {
@@ -336,7 +336,7 @@ public final class VolumePlacement {
     /** One command names all that ties the task to an unavailable node: its pinned volumes and its other data. */
     private Hint releaseAllOn(String nodeId) {
         Stream<String> pinned = volumes.stream()
-                .filter(volume -> volume.getNodeId().equals(nodeId) && !SharedVolumeRules.isShared(volume))
+                .filter(volume -> volume.getNodeId().equals(nodeId) && !VolumeRecords.isShared(volume))
                 .map(VolumeRecord::getName);
         Stream<String> unpinned = DataMount.of(state, task).stream()
                 .filter(mount -> RecordedMounts.copiesFor(state, mount).stream()
@@ -360,7 +360,7 @@ public final class VolumePlacement {
         Task.Builder claiming = pending.toBuilder().clearVolumeClaims();
         for (VolumeRecord volume : volumes) {
             VolumeClaim claim = VolumeRecords.newClaim(volume, mounts);
-            if (SharedVolumeRules.isShared(volume)) {
+            if (VolumeRecords.isShared(volume)) {
                 VolumeRecord claimed = SharedVolumeRules.claimed(state, volume, nodeId, claim.getWriter());
                 if (!claimed.equals(volume)) {
                     transaction.put(Kind.VOLUME, claimed);
@@ -371,7 +371,7 @@ public final class VolumePlacement {
                         Kind.VOLUME,
                         RestoredVolumes.used(volume).toBuilder()
                                 .setNodeId(nodeId)
-                                .setNodeName(VolumeRecords.nodeName(state, nodeId))
+                                .setNodeName(Nodes.name(state, nodeId))
                                 .build());
             }
             claiming.addVolumeClaims(claim);

@@ -5,6 +5,7 @@ import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.pin.VolumeEnforcer;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -42,7 +43,7 @@ public final class VolumeRecords {
      */
     public static VolumeRecord withOwner(ClusterState state, VolumeRecord volume, Node owner, Instant now) {
         VolumeRecord next = released(state, volume, now);
-        return withoutCopy(next, owner.getId()).toBuilder()
+        return VolumeCopies.withoutCopy(next, owner.getId()).toBuilder()
                 .setNodeId(owner.getId())
                 .setNodeName(DisplayFormat.name(owner))
                 .setData(VolumeRecord.Data.ADOPTED)
@@ -57,11 +58,11 @@ public final class VolumeRecords {
                 .clearAmbiguous()
                 .clearRenamedTo()
                 .setData(VolumeRecord.Data.NEW)
-                .setGeneration(RestoredVolumes.nextGeneration(volume));
+                .setGeneration(VolumeCopies.nextGeneration(volume));
         if (volume.hasRestored()) {
             next.getRestoredBuilder().clearConflictNodeId();
         }
-        if (SharedVolumeRules.isShared(volume)) {
+        if (isShared(volume)) {
             next.clearFileSystemId();
             next.setDataGeneration(next.getGeneration());
         } else if (state.nodes().get(volume.getNodeId()) != null && !Replicas.isReplicated(volume)) {
@@ -71,18 +72,6 @@ public final class VolumeRecords {
                     .setSince(ProtoTimes.timestamp(now)));
         }
         return next.build();
-    }
-
-    /** Returns a record without the stale copy on a node. */
-    public static VolumeRecord withoutCopy(VolumeRecord volume, String nodeId) {
-        List<StaleCopy> left = volume.getStaleCopiesList().stream()
-                .filter(copy -> !copy.getNodeId().equals(nodeId))
-                .toList();
-        return volume.toBuilder()
-                .clearStaleCopies()
-                .addAllStaleCopies(left)
-                .setAmbiguous(volume.getAmbiguous() && !left.isEmpty())
-                .build();
     }
 
     /** Returns whether a safe update may be copying or restoring a volume. */
@@ -100,11 +89,6 @@ public final class VolumeRecords {
 
     public static boolean isMoving(VolumeRecord volume) {
         return RecordedActivities.hasMove(volume);
-    }
-
-    public static boolean hasStaleCopy(VolumeRecord volume, String nodeId) {
-        return volume.getStaleCopiesList().stream()
-                .anyMatch(copy -> copy.getNodeId().equals(nodeId));
     }
 
     /** Returns a task's claim on a volume, or null. */
@@ -134,7 +118,7 @@ public final class VolumeRecords {
     /** Returns whether a task uses the current generation of a volume, on its owner. */
     public static boolean isCurrent(VolumeRecord volume, Task task) {
         VolumeClaim claim = claim(task, volume.getName());
-        if (claim != null && !claim.getWriter() && SharedVolumeRules.isShared(volume)) {
+        if (claim != null && !claim.getWriter() && isShared(volume)) {
             // Readers can run on any node, and stay current when the writer changes.
             return claim.getUid().equals(volume.getUid());
         }
@@ -166,12 +150,11 @@ public final class VolumeRecords {
         if (!volume.getNodeId().isEmpty()) {
             names.add(ownerName(state, volume));
         }
-        volume.getStaleCopiesList().forEach(copy -> names.add(nodeName(state, copy.getNodeId())));
+        volume.getStaleCopiesList().forEach(copy -> names.add(Nodes.name(state, copy.getNodeId())));
         return List.copyOf(names);
     }
 
-    public static String nodeName(ClusterState state, String nodeId) {
-        Node node = state.nodes().get(nodeId);
-        return node == null ? nodeId : DisplayFormat.name(node);
+    public static boolean isShared(VolumeRecord volume) {
+        return volume.getKind() == VolumeRecord.Kind.SHARED;
     }
 }

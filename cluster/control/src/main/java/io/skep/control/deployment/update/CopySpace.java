@@ -4,7 +4,7 @@ import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.common.text.ByteSizes;
 import io.skep.common.volume.SpaceShortage;
 import io.skep.control.access.CallerPermissions;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -185,6 +185,6 @@ final class CopySpace {
     }
 
     private String node() {
-        return "node " + VolumeRecords.nodeName(state, nodeId);
+        return "node " + Nodes.name(state, nodeId);
     }
 }

@@ -3,7 +3,6 @@ package io.skep.control.deployment.update;
 import io.skep.common.image.DownloadProgress;
 import io.skep.control.data.volume.DataMount;
 import io.skep.control.data.volume.RecordedMounts;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.DeploymentPolicies;
@@ -92,7 +91,7 @@ final class ImagePulls {
     static List<String> progress(ClusterState state, StackUpdate update) {
         return update.getNodesList().stream()
                 .filter(work -> update.getPhase() == StackUpdate.Phase.PREPARING && work.hasPullProgress())
-                .map(work -> "node " + VolumeRecords.nodeName(state, work.getNodeId()) + " has pulled "
+                .map(work -> "node " + Nodes.name(state, work.getNodeId()) + " has pulled "
                         + new DownloadProgress.Amount(
                                         work.getPullProgress().getBytes(),
                                         work.getPullProgress().getTotalBytes())

@@ -2,7 +2,7 @@ package io.skep.control.deployment.update;
 
 import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.PeriodicCopies;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.wire.StackUpdate;
@@ -49,7 +49,7 @@ public final class StrandedCopies {
     /** Describes the loss to a stack. */
     public static String describe(ClusterState state, VolumeMove move) {
         return "the copies from before its safe updates do not move to node "
-                + VolumeRecords.nodeName(state, move.getTargetId())
+                + Nodes.name(state, move.getTargetId())
                 + ", so \"skep stack rollback --data\" cannot undo those updates after the move";
     }
 }

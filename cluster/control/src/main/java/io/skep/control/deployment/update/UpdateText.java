@@ -1,8 +1,8 @@
 package io.skep.control.deployment.update;
 
 import io.skep.common.text.ShellWords;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.LiveCopies;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
@@ -99,7 +99,7 @@ public final class UpdateText {
     public static List<String> nodeProblems(ClusterState state, StackUpdate update) {
         List<String> problems = new ArrayList<>();
         for (NodeWork work : update.getNodesList()) {
-            String node = "node " + VolumeRecords.nodeName(state, work.getNodeId());
+            String node = "node " + Nodes.name(state, work.getNodeId());
             if (!work.getError().isEmpty()) {
                 problems.add(node + ": " + work.getError());
             } else if (work.getVolumesCount() > 0

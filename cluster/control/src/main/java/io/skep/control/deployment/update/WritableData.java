@@ -9,6 +9,7 @@ import io.skep.control.data.DataUsers;
 import io.skep.control.data.mount.ManagedBinds;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.data.pin.BackupMountPinner;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.NodeCapabilities;
@@ -184,7 +185,7 @@ final class WritableData {
 
     /** A volume that the update creates has nothing to copy. */
     private @Nullable String withoutRecord(Service service, NamedMount mount) {
-        boolean getsRecord = NamedMount.asksForRecord(mount.mount())
+        boolean getsRecord = VolumeKinds.asksForRecord(mount.mount())
                 || mount.isKeptBy(service.getSpec())
                 || (VolumeRecords.settings(before).getPolicy() == VolumeSettings.Policy.PINNED
                         && mount.followsPolicy(service.getSpec()));

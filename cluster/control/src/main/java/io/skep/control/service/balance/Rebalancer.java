@@ -2,7 +2,6 @@ package io.skep.control.service.balance;
 
 import io.skep.common.text.HumanDuration;
 import io.skep.control.data.activity.Activities;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -260,7 +259,7 @@ public final class Rebalancer implements Loop {
         Instant deadline = ProtoTimes.instant(task.getHandover().getDeadline());
         String failure = failure(state, replacement, !deadline.isAfter(now));
         if (failure != null) {
-            String target = VolumeRecords.nodeName(state, next.getCurrent().getTargetId());
+            String target = Nodes.name(state, next.getCurrent().getTargetId());
             String error = "the replacement of task " + DisplayFormat.name(task) + " on node " + target + " " + failure;
             next.addFailuresBuilder()
                     .setServiceId(service.getId())

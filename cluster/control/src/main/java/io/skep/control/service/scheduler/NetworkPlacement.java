@@ -6,11 +6,11 @@ import io.skep.common.label.SkepLabel;
 import io.skep.common.text.ShellWords;
 import io.skep.control.data.volume.VolumeObstacle;
 import io.skep.control.data.volume.VolumePlacement;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.deployment.isolation.StackIsolation;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
@@ -192,6 +192,6 @@ final class NetworkPlacement {
     }
 
     private String nodeName(String nodeId) {
-        return VolumeRecords.nodeName(state, nodeId);
+        return Nodes.name(state, nodeId);
     }
 }

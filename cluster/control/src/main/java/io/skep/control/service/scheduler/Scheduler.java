@@ -6,7 +6,6 @@ import io.skep.control.data.bind.BindSources;
 import io.skep.control.data.volume.NodeSelection;
 import io.skep.control.data.volume.VolumeObstacle;
 import io.skep.control.data.volume.VolumePlacement;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NearGroups;
 import io.skep.control.model.NetworkGroups;
@@ -538,8 +537,7 @@ public final class Scheduler implements Loop {
         NodeFilter filter = owner == null ? null : rejection(task, owner, false);
         return filter == null
                 ? task.getStatus().getErr()
-                : "node " + VolumeRecords.nodeName(state, rules.volumes().ownerId()) + " cannot run it ("
-                        + filter.explain(1) + ")";
+                : "node " + Nodes.name(state, rules.volumes().ownerId()) + " cannot run it (" + filter.explain(1) + ")";
     }
 
     private NodeSelection select(TaskPlacement rules) {

@@ -16,6 +16,7 @@ import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.volume.DataMount;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.SetAsideRecords;
+import io.skep.control.data.volume.VolumeCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.ConvertedBinds;
 import io.skep.control.model.Nodes;
@@ -169,7 +170,7 @@ public final class DataFindings {
             VolumeRecord pinning = DataRecords.pinning(state, source, use);
             if (use.getState() == DataUse.State.RELEASED
                     && successor(visible, source, use) != null
-                    && (pinning == null || !VolumeRecords.hasStaleCopy(pinning, use.getNodeId()))
+                    && (pinning == null || !VolumeCopies.hasStaleCopy(pinning, use.getNodeId()))
                     && reported.add(use.getNodeId())) {
                 addSecondCopy(source, use.getService(), use.getNodeId());
             }
@@ -181,7 +182,7 @@ public final class DataFindings {
         if (node == null || !Nodes.isReady(node)) {
             return;
         }
-        String name = VolumeRecords.nodeName(state, nodeId);
+        String name = Nodes.name(state, nodeId);
         addNotice(
                 FindingCode.DATA_SECOND_COPY,
                 source,

@@ -5,7 +5,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.text.HumanDuration;
 import io.skep.common.text.ShellWords;
-import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -32,7 +32,7 @@ final class HandoverExplainer {
     }
 
     private static Finding diagnosis(ClusterState visible, Task task, Instant now) {
-        String node = VolumeRecords.nodeName(visible, task.getNodeId());
+        String node = Nodes.name(visible, task.getNodeId());
         if (!TaskStates.outlastsDrain(task)) {
             return Finding.of(
                     FindingCode.TASK_REBALANCING,

@@ -7,6 +7,7 @@ import io.skep.common.text.ShellWords;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.move.MoveStatus;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
@@ -43,8 +44,8 @@ final class MoveExplainer {
         }
         VolumeMove move = volume.getMove();
         String command = "skep volume move " + volume.getName();
-        String source = VolumeRecords.nodeName(visible, move.getSourceId());
-        String route = "from " + source + " to " + VolumeRecords.nodeName(visible, move.getTargetId());
+        String source = Nodes.name(visible, move.getSourceId());
+        String route = "from " + source + " to " + Nodes.name(visible, move.getTargetId());
         String status = MoveStatus.describe(visible, move);
         if (VolumeRecords.isMoving(volume)) {
             findings.add(

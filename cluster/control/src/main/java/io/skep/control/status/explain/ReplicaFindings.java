@@ -12,6 +12,7 @@ import io.skep.control.data.replica.ReplicaStatus;
 import io.skep.control.data.volume.DataArchitecture;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaPair;
@@ -100,7 +101,7 @@ public final class ReplicaFindings {
                     .withKey("file system"));
         }
         if (health.getDifferingBytes() > 0) {
-            String standby = VolumeRecords.nodeName(state, Replicas.pair(volume).getStandbyId());
+            String standby = Nodes.name(state, Replicas.pair(volume).getStandbyId());
             findings.add(finding(
                             FindingCode.REPLICAS_DIFFER,
                             Severity.CRITICAL,
@@ -153,7 +154,7 @@ public final class ReplicaFindings {
     }
 
     private static Finding kept(ClusterState state, VolumeRecord volume, RetiredReplica replica) {
-        String node = VolumeRecords.nodeName(state, replica.getNodeId());
+        String node = Nodes.name(state, replica.getNodeId());
         return finding(
                         FindingCode.REPLICA_UNUSED,
                         Severity.NOTICE,

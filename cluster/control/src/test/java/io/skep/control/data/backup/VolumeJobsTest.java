@@ -9,7 +9,7 @@ import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.data.DataUsers;
-import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.data.move.MoveStatus;
 import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.data.pin.UnpinnedBackups;
@@ -181,7 +181,7 @@ final class VolumeJobsTest {
                         .getContainerBuilder()
                         .getMountsBuilder(0)
                         .getVolumeOptionsBuilder()
-                        .putLabels(SkepLabel.VOLUME.key(), NamedMount.EPHEMERAL));
+                        .putLabels(SkepLabel.VOLUME.key(), VolumeKinds.EPHEMERAL));
         cluster.runUntilIdle();
 
         assertThat(UnpinnedBackups.contains(cluster.state(), "data")).isTrue();

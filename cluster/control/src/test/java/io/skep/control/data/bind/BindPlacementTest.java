@@ -6,7 +6,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.model.TaskStates;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
@@ -230,7 +230,7 @@ final class BindPlacementTest {
                 .setSource("state")
                 .setTarget("/state")
                 .getVolumeOptionsBuilder()
-                .putLabels(SkepLabel.VOLUME.key(), NamedMount.PINNED);
+                .putLabels(SkepLabel.VOLUME.key(), VolumeKinds.PINNED);
 
         assertThat(nodesOf(create(spec))).singleElement().isIn("a", "b");
     }

@@ -173,7 +173,7 @@ final class NewerCopiesTest {
         adopt("b");
         register("c", 4);
         assertThat(runningOn()).containsExactly("b");
-        assertThat(VolumeRecords.hasStaleCopy(volume(), "c")).isTrue();
+        assertThat(VolumeCopies.hasStaleCopy(volume(), "c")).isTrue();
     }
 
     /** A failed move left one of the two copies behind. */

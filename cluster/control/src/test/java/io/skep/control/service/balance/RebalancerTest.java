@@ -6,7 +6,7 @@ import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.TaskStates;
 import io.skep.control.service.balance.RebalancePlan.Skip;
@@ -78,7 +78,7 @@ final class RebalancerTest {
                 .setSource(volume)
                 .setTarget("/data");
         if (pinned) {
-            mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), NamedMount.PINNED);
+            mount.getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME.key(), VolumeKinds.PINNED);
         }
     }
 

@@ -12,7 +12,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.NetworkModeCluster;
 import io.skep.control.TestCluster;
-import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
@@ -78,7 +78,7 @@ final class NetworkGroupsTest {
                 .setSource(spec.getAnnotations().getName() + "-data")
                 .setTarget("/data")
                 .getVolumeOptionsBuilder()
-                .putLabels(SkepLabel.VOLUME.key(), NamedMount.PINNED);
+                .putLabels(SkepLabel.VOLUME.key(), VolumeKinds.PINNED);
         return spec;
     }
 

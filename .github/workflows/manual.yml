@@ -30,7 +30,7 @@ jobs:
         env:
           # The page for a wrong address finds its styles under this path.
           MDBOOK_OUTPUT__HTML__SITE_URL: /${{ github.event.repository.name }}/
-        run: bin/build-manual "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_SHA"
+        run: docs/site/build "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_SHA"
       - uses: actions/upload-pages-artifact@v4
         with:
           path: target/manual/book

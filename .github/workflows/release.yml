@@ -51,7 +51,7 @@ jobs:
           retention-days: 7
 
   install:
-    name: bin/spare-host on ${{ matrix.runner }}
+    name: bin/trial spare-host on ${{ matrix.runner }}
     needs: package
     strategy:
       fail-fast: false
@@ -70,7 +70,7 @@ jobs:
           name: release
           path: target/release
       # The job's own time limit would also cancel the upload of the logs.
-      - run: sudo timeout --kill-after=2m 30m bin/spare-host --yes target/release
+      - run: sudo timeout --kill-after=2m 30m bin/trial spare-host --yes target/release
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

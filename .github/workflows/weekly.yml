@@ -20,7 +20,7 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        run: echo "runs=$(bin/lib/test-long --list | jq -Rnc '[inputs | "--long " + .]')" >>"$GITHUB_OUTPUT"
+        run: echo "runs=$(testing/lib/test-long --list | jq -Rnc '[inputs | "--long " + .]')" >>"$GITHUB_OUTPUT"
 
   long:
     needs: list

@@ -51,7 +51,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The benchmarks of bin/benchmark are test classes, because they use the module's internals. -->
+            <!-- The JMH benchmarks are test classes, because they use the module's internals. -->
             <id>default-testCompile</id>
             <configuration>
               <annotationProcessorPaths>

@@ -67,7 +67,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The runtime dependencies of bin/load. -->
+            <!-- The runtime dependencies of bin/measure load. -->
             <id>runtime-jars</id>
             <goals><goal>copy-dependencies</goal></goals>
             <phase>package</phase>

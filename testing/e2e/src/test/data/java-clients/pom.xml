@@ -4,7 +4,7 @@
   <groupId>io.skep</groupId>
   <artifactId>java-clients</artifactId>
   <version>0</version>
-  <description>The libraries of JavaClient, for bin/build-compare alone.</description>
+  <description>The libraries of JavaClient, for bin/trial build-compare alone.</description>
   <dependencies>
     <dependency>
       <groupId>com.github.docker-java</groupId>

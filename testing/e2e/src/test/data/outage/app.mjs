@@ -1,4 +1,4 @@
-// The application of bin/owner-faults --faults, on port 3000. The file in its argument names its present behaviour.
+// The application of bin/trial owner-faults --faults, on port 3000. The file in its argument names its present behaviour.
 import { createHash } from 'node:crypto';
 import { Resolver } from 'node:dns/promises';
 import { readFileSync, writeFileSync } from 'node:fs';

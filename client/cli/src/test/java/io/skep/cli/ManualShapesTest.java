@@ -8,8 +8,8 @@ import org.junit.jupiter.params.provider.CsvFileSource;
 import picocli.CommandLine.ParseResult;
 
 /**
- * What apps' manuals type after {@code docker} is valid after {@code skep}. {@code bin/compose-compare} checks the
- * effects.
+ * What apps' manuals type after {@code docker} is valid after {@code skep}. {@code bin/trial compose-compare} checks
+ * the effects.
  */
 class ManualShapesTest {
     @ParameterizedTest

@@ -64,7 +64,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures a manager's cost per task, without a network: creates a service, runs its tasks on many nodes and removes
- * it. Run by {@code bin/benchmark scale}; results are printed, never asserted.
+ * it. Run by {@code bin/measure benchmark scale}; results are printed, never asserted.
  *
  * <p>Covers the leader's path: commands and the {@link ControlLoop} on a {@link Transaction}, the encoded entry, the
  * {@link Store} that applies it, and an {@link AssignmentSet} per node with its serialized messages. The log holds one

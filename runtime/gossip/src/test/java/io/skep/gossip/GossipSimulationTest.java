@@ -359,7 +359,7 @@ class GossipSimulationTest {
         }
     }
 
-    /** With 500 nodes, as in bin/network-soak, a few miss a broadcast and detect that by checksums. */
+    /** With 500 nodes, as in bin/trial network-soak, a few miss a broadcast and detect that by checksums. */
     @Test
     void aHundredChangesReachAllNodesInSpiteOfLoss() {
         SimulatedCluster world = new SimulatedCluster(11);

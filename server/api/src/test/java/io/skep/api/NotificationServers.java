@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A real ntfy server and a real SMTP server, both with TLS and a login. {@code bin/lib/notification-servers} fetches
- * them.
+ * A real ntfy server and a real SMTP server, both with TLS and a login. {@code testing/lib/notification-servers}
+ * fetches them.
  */
 public final class NotificationServers implements AutoCloseable {
     public static final String USER = "bee";

@@ -42,7 +42,7 @@ class CommitCheckoutTest {
     @BeforeAll
     static void serve() throws IOException {
         server = new ProcessBuilder(
-                        System.getProperty("skep.home") + "/bin/lib/git-server",
+                        System.getProperty("skep.home") + "/testing/lib/git-server",
                         served.toString(),
                         ADDRESS,
                         Path.of(System.getProperty("skep.newer.docker"))

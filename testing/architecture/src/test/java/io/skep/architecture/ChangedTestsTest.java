@@ -108,7 +108,7 @@ class ChangedTestsTest {
                 "bash",
                 "-c",
                 functions + script,
-                Checkout.ROOT.resolve("bin/lib/test-changed").toString());
+                Checkout.ROOT.resolve("testing/lib/test-changed").toString());
         builder.command().addAll(List.of(arguments));
         Process process =
                 builder.directory(repository.toFile()).redirectErrorStream(true).start();

@@ -48,8 +48,10 @@ class ManualLinksTest {
 
     @Test
     void pagesNamedInCodeAndScriptsExist() {
-        List<Path> sources = new ArrayList<>(Checkout.files(Checkout.ROOT.resolve("bin"), ""));
-        sources.addAll(Checkout.files(Checkout.ROOT.resolve("packaging"), ""));
+        List<Path> sources = new ArrayList<>();
+        for (String scripts : List.of("bin", "packaging", "testing/lib", "testing/measurements", "testing/trials")) {
+            sources.addAll(Checkout.files(Checkout.ROOT.resolve(scripts), ""));
+        }
         for (String module : Checkout.modules()) {
             sources.addAll(Checkout.files(Checkout.ROOT.resolve(module).resolve("src/main"), ".java"));
         }

@@ -30,8 +30,8 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * The command {@code bin/fuzz}: runs all properties tagged {@code parser} repeatedly with fresh seeds until the time is
- * up.
+ * The command {@code bin/trial fuzz}: runs all properties tagged {@code parser} repeatedly with fresh seeds until the
+ * time is up.
  */
 public final class Fuzz {
     private static final String USAGE = """
@@ -98,7 +98,7 @@ public final class Fuzz {
                         : seed;
                 if (!holds(property, used)) {
                     failed.add(property.name());
-                    out.printf("replay: bin/fuzz --seed %s --only %s%n", used, property.name());
+                    out.printf("replay: bin/trial fuzz --seed %s --only %s%n", used, property.name());
                 }
             }
         } while (System.nanoTime() - end < 0 && failed.size() < properties.size());

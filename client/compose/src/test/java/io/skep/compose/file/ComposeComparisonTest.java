@@ -80,7 +80,7 @@ class ComposeComparisonTest {
     @EnabledIfSystemProperty(
             named = "skep.compose.corpus",
             matches = ".+",
-            disabledReason = "needs a collection of Compose files; see bin/compose-corpus")
+            disabledReason = "needs a collection of Compose files; see bin/trial compose-corpus")
     void corpus() throws Exception {
         int valid = 0;
         int different = 0;

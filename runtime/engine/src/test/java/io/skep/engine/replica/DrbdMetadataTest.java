@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests seeds with the real drbdmeta, which {@code bin/lib/drbd-tools} fetches. */
+/** Tests seeds with the real drbdmeta, which {@code testing/lib/drbd-tools} fetches. */
 @Tag("privileged")
 final class DrbdMetadataTest {
     private static final String DRBDMETA = "/var/cache/skep-tests/drbd-utils/drbdmeta";

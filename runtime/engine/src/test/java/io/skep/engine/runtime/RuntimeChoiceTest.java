@@ -93,7 +93,7 @@ final class RuntimeChoiceTest {
                 .endsWith("; new containers use runc");
     }
 
-    /** Uses fake AppArmor kernel files; bin/stock-hosts has the real ones. */
+    /** Uses fake AppArmor kernel files; bin/trial stock-hosts has the real ones. */
     @Test
     void loadsTheAppArmorProfileBeforeTheContainerStarts() throws Exception {
         // On a host with AppArmor, the container also needs the real profile.

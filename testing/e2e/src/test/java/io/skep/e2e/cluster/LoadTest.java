@@ -58,7 +58,8 @@ class LoadTest {
 
     private static Shell.Result load(String... arguments) {
         List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("skep.home"), "bin/load").toString());
+        command.add(Path.of(System.getProperty("skep.home"), "testing/measurements/load")
+                .toString());
         command.addAll(List.of(arguments));
         return Shell.run(Shell.COMMAND_TIMEOUT, Map.of(), command);
     }

@@ -18,13 +18,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares what a process sees in a Docker Swarm task and in a Skep task, on the same containerd and runtime. The
- * probe, the cases and the stated differences are in {@code src/test/data/process}. {@code bin/process-compare} runs
- * them with AppArmor and cgroup v2.
+ * probe, the cases and the stated differences are in {@code src/test/data/process}. {@code bin/trial process-compare}
+ * runs them with AppArmor and cgroup v2.
  */
 class ProcessViewTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final String TOOL =
-            Path.of(System.getProperty("skep.home"), "bin/lib/process-view").toString();
+            Path.of(System.getProperty("skep.home"), "testing/lib/process-view").toString();
 
     /** Under nohup, runc passes the ignored SIGHUP on to some containers of either engine. */
     private static final String DEFAULT_HANGUP = "--default-signal=HUP";

@@ -10,7 +10,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** Interrupts the adoption of swarms with three managers at each step, under traffic. Run by bin/cluster-faults. */
+/**
+ * Interrupts the adoption of swarms with three managers at each step, under traffic. Run by bin/trial cluster-faults.
+ */
 @Tag("privileged")
 @Tag("slow")
 @EnabledIfSystemProperty(

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The scenarios of {@code skep cluster} that are too long for every test run. {@code bin/cluster-faults} runs them. */
+/**
+ * The scenarios of {@code skep cluster} that are too long for every test run. {@code bin/trial cluster-faults} runs
+ * them.
+ */
 @Tag("privileged")
 @EnabledIfSystemProperty(
         named = "skep.cluster.faults",

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 /** {@code skep cluster test} with failovers, a broken network and interruptions, beside a service of the owner's. */
 @Tag("privileged")
 @Tag("slow")
-@EnabledIfSystemProperty(named = "skep.cluster.faults", matches = "true", disabledReason = "bin/cluster-faults runs it")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/trial cluster-faults runs it")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ClusterTestFaultsTest {
     private final List<DebianHost> hosts = new ArrayList<>();

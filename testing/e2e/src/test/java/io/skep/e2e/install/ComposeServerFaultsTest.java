@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Adopts servers with Compose projects and returns them, through kills and power cuts. Run by bin/cluster-faults. */
+/**
+ * Adopts servers with Compose projects and returns them, through kills and power cuts. Run by bin/trial cluster-faults.
+ */
 @Tag("privileged")
 @Tag("slow")
 @EnabledIfSystemProperty(

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows the tutorial, the page "Install" and the README as a user without root. {@code bin/cluster-faults} runs it.
+ * Follows the tutorial, the page "Install" and the README as a user without root. {@code bin/trial cluster-faults} runs
+ * it.
  */
 @Tag("privileged")
 @EnabledIfSystemProperty(
@@ -64,7 +65,10 @@ final class TutorialFaultsTest {
         });
     }
 
-    /** DRBD does not work in namespaces, so the app gets periodic copies. {@code bin/stock-hosts --stack} has DRBD. */
+    /**
+     * DRBD does not work in namespaces, so the app gets periodic copies. {@code bin/trial stock-hosts --stack} has
+     * DRBD.
+     */
     @Test
     void stackTutorialWithPeriodicCopies(@TempDir Path work) throws Exception {
         followUpToTheBackup(STACK_TUTORIAL, work, (hosts, terminal, page) -> {

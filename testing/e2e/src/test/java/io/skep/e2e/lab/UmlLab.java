@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** User-Mode Linux guests, for DRBD, which needs a kernel for each node. {@code bin/lib/uml/guests} runs them. */
+/** User-Mode Linux guests, for DRBD, which needs a kernel for each node. {@code testing/lib/uml/guests} runs them. */
 public final class UmlLab implements AutoCloseable {
     public static final Path HOME = Path.of(System.getProperty("skep.home"));
     public static final Path CACHE = Path.of("/var/cache/skep-tests");
@@ -79,7 +79,7 @@ public final class UmlLab implements AutoCloseable {
         Shell.run(
                         Duration.ofMinutes(30),
                         Map.of(),
-                        List.of(HOME + "/bin/lib/uml/make-kit", kit.toString(), forSkep ? "--netfilter" : ""))
+                        List.of(HOME + "/testing/lib/uml/make-kit", kit.toString(), forSkep ? "--netfilter" : ""))
                 .expect();
         run("down").expect();
         this.diagnostics = LabLogs.register(this::logs);
@@ -161,7 +161,7 @@ public final class UmlLab implements AutoCloseable {
     }
 
     private static List<String> command(String... arguments) {
-        return Stream.concat(Stream.of(HOME + "/bin/lib/uml/guests"), Stream.of(arguments))
+        return Stream.concat(Stream.of(HOME + "/testing/lib/uml/guests"), Stream.of(arguments))
                 .toList();
     }
 

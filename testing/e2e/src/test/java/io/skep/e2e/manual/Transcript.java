@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A page's commands with their output. It uses {@code bin/lib/transcript}, as {@code bin/stock-hosts} does. */
+/**
+ * A page's commands with their output. It uses {@code testing/lib/transcript}, as {@code bin/trial stock-hosts} does.
+ */
 public final class Transcript {
-    private static final String TOOL = System.getProperty("skep.home") + "/bin/lib/transcript";
+    private static final String TOOL = System.getProperty("skep.home") + "/testing/lib/transcript";
 
     private final Path sections;
 

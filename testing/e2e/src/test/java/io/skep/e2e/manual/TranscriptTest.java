@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Needs no hosts, so that a mistake shows before {@code bin/stock-hosts} boots its guests. */
+/** Needs no hosts, so that a mistake shows before {@code bin/trial stock-hosts} boots its guests. */
 final class TranscriptTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
 
@@ -23,7 +23,7 @@ final class TranscriptTest {
     void stockHostsFollowsEachSectionOfTheTutorial(String page, String otherFunction, @TempDir Path work)
             throws IOException {
         Transcript tutorial = new Transcript(HOME.resolve("docs/getting-started/" + page), work, "URL");
-        String script = Files.readString(HOME.resolve("bin/stock-hosts"))
+        String script = Files.readString(HOME.resolve("testing/trials/stock-hosts"))
                 .replaceFirst("(?s)\n" + otherFunction + "\\(\\) \\{.*?\n}", "");
 
         assertThat(Pattern.compile("(?m)^ *follow \\w+ (\\S+)$")

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/** Deploys the apps of each {@link RoundPlan}, and plays it. {@code bin/owner-faults --faults} runs it. */
+/** Deploys the apps of each {@link RoundPlan}, and plays it. {@code bin/trial owner-faults --faults} runs it. */
 final class OutageCampaign {
     private final Map<String, Deployment> deployed = new LinkedHashMap<>();
     private final List<String> violations = new ArrayList<>();

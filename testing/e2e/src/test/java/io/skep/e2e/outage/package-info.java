@@ -1,4 +1,4 @@
-/** The campaign of {@code bin/owner-faults --faults}: compares a client's outages with Skep's findings. */
+/** The campaign of {@code bin/trial owner-faults --faults}: compares a client's outages with Skep's findings. */
 @NullMarked
 package io.skep.e2e.outage;
 

@@ -36,7 +36,7 @@ public final class AcmeLab implements AutoCloseable {
     private final List<Process> processes = new ArrayList<>();
 
     public AcmeLab(Lab lab, String proxyAddress, Duration lifetime) throws IOException {
-        assertThat(SERVERS).as("bin/lib/acme-servers creates it").exists();
+        assertThat(SERVERS).as("testing/lib/acme-servers creates it").exists();
         this.lab = lab;
         this.address = lab.add(HOST).address();
         this.directory = Files.createDirectories(lab.state().resolve("acme"));

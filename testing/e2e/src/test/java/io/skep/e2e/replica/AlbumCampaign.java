@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Deploys a photo album on unequal guests for each round, and tests Skep's prediction with an {@link AlbumPowerCut}.
- * {@code bin/replica-faults --apps} runs it.
+ * {@code bin/trial replica-faults --apps} runs it.
  */
 final class AlbumCampaign implements GuestCampaign.Player<AlbumRound> {
     static final List<UmlLab.Guest> HARDWARE = List.of(

@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Measures PostgreSQL on a replicated volume beside a pinned one, on the same guest. {@code bin/measure-replicas} runs
+ * Measures PostgreSQL on a replicated volume beside a pinned one, on the same guest. {@code bin/measure replicas} runs
  * it.
  */
 final class ReplicaBenchmark {

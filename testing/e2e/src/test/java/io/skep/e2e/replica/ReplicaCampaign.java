@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * Runs PostgreSQL, MariaDB and SQLite on replicated volumes through faults. No acknowledged row may be lost, and a
- * single fault may stop the writes only briefly. {@code bin/replica-faults} runs it.
+ * single fault may stop the writes only briefly. {@code bin/trial replica-faults} runs it.
  */
 final class ReplicaCampaign implements GuestCampaign.Player<ReplicaCampaign.Round> {
     private static final int FAULT_SECONDS_MIN = 10;

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 /** {@code skep cluster test --failover} moves a replicated volume between two real kernels. */
 @Tag("privileged")
 @Tag("slow")
-@EnabledIfSystemProperty(named = "skep.cluster.faults", matches = "true", disabledReason = "bin/cluster-faults runs it")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/trial cluster-faults runs it")
 @EnabledOnOs(architectures = "amd64", disabledReason = "User-Mode Linux runs only on x64")
 final class ReplicaProofFaultsTest {
     private static final List<Integer> GUESTS = List.of(1, 2);
@@ -49,7 +52,7 @@ final class ReplicaProofFaultsTest {
                 cat >bin/ssh <<'END'
                 #!/bin/bash
                 host=${*: -2:1}
-                exec "$TREE/bin/lib/uml/guests" exec "${host#rpf}" sh -c "PATH=/opt/skep/bin:\\$PATH; ${*: -1}"
+                exec "$TREE/testing/lib/uml/guests" exec "${host#rpf}" sh -c "PATH=/opt/skep/bin:\\$PATH; ${*: -1}"
                 END
                 for home in guest{1,2}/root/opt/skep; do
                   mkdir -p $home/bin

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The modes of {@code bin/compose-compare}. Each goes on after a failure, and lists all failures at its end. */
+/** The modes of {@code bin/trial compose-compare}. Each goes on after a failure, and lists all failures at its end. */
 final class ComposeCampaign {
     private final ComposeLab lab;
     private final List<String> failures = new ArrayList<>();

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The first steps and the last of one round of {@code bin/compose-compare}. */
+/** The first steps and the last of one round of {@code bin/trial compose-compare}. */
 @ExtendWith(FailureDiagnostics.class)
 class ComposeCampaignTest {
     private static final long SEED = 2;

@@ -30,14 +30,14 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Starts each project below a directory with {@code docker compose up} on a Docker Engine, and with {@code skep stack
- * deploy} and no flags on two nodes. Compares what the containers and their clients see; see
- * {@code bin/compose-corpus}.
+ * deploy} and no flags on two nodes. Compares what the containers and their clients see; see {@code bin/trial
+ * compose-corpus}.
  */
 @Tag("privileged")
 @EnabledIfSystemProperty(
         named = "skep.compose.apps",
         matches = ".+",
-        disabledReason = "needs the Compose projects of real applications; see bin/compose-corpus")
+        disabledReason = "needs the Compose projects of real applications; see bin/trial compose-corpus")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ComposeUpComparisonTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(20);

@@ -38,7 +38,7 @@ final class RealUpgrade {
     }
 
     private void publish(String tag, List<String> names) throws IOException {
-        List<String> command = new ArrayList<>(List.of(ComposeLab.HOME + "/bin/lib/app-layers", LAYERS.toString()));
+        List<String> command = new ArrayList<>(List.of(ComposeLab.HOME + "/testing/lib/app-layers", LAYERS.toString()));
         command.addAll(names);
         Shell.run(TIMEOUT, Map.of(), command).expect();
         Path files = ComposeLab.DATA.resolveSibling("apps/images/" + app);

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Runs PostgreSQL and a web service through random pairs of faults, first with three managers and then with one. Every
  * acknowledged row must survive unless a volume was restored, and {@code skep status} must name a cause whenever the
- * service has not answered for 30 s. {@code bin/data-faults} runs it.
+ * service has not answered for 30 s. {@code bin/trial data-faults} runs it.
  */
 final class DataCampaign {
     private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs random {@link OwnerAction}s, alone and in pairs, on PostgreSQL and a web service with a published port and an
  * HTTPS name, first with three managers and then with one. {@link OwnerChecks} judges each round, and the campaign
- * continues after a violation if the application can be brought back. {@code bin/owner-faults} runs it.
+ * continues after a violation if the application can be brought back. {@code bin/trial owner-faults} runs it.
  */
 final class OwnerCampaign {
     private final LedgerCluster cluster;
@@ -144,8 +144,8 @@ final class OwnerCampaign {
                 }
             }
         } finally {
-            log("to replay: bin/owner-faults --managers " + cluster.managers().size() + " --actions "
-                    + String.join(",", played));
+            log("to replay: bin/trial owner-faults --managers "
+                    + cluster.managers().size() + " --actions " + String.join(",", played));
         }
     }
 

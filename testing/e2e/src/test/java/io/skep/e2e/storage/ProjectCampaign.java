@@ -16,8 +16,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Takes a protected project through the loss of either of its two machines, and judges by its clients.
- * {@code bin/data-faults --projects} runs it.
+ * Takes a protected project through the loss of either of its two machines, and judges by its clients. {@code bin/trial
+ * data-faults --projects} runs it.
  */
 final class ProjectCampaign {
     private ProjectCampaign() {}

@@ -1,4 +1,7 @@
-/** Pinned and shared volumes, backups, and the campaigns of {@code bin/data-faults} and {@code bin/owner-faults}. */
+/**
+ * Pinned and shared volumes, backups, and the campaigns of {@code bin/trial data-faults} and {@code bin/trial
+ * owner-faults}.
+ */
 @NullMarked
 package io.skep.e2e.storage;
 

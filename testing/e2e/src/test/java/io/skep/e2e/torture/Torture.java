@@ -28,8 +28,8 @@ import java.util.stream.Stream;
  * A Jepsen-style test: three real managers, clients on all of them ({@link TortureClients}), a {@link Nemesis} that
  * injects faults, and a checker that verifies that the clients' history is linearizable ({@link Linearizability}).
  *
- * <p>{@code bin/torture} runs it manually. The seed determines all random choices, but timing depends on the machine,
- * so a seed reproduces the faults and not the exact run.
+ * <p>{@code bin/trial torture} runs it manually. The seed determines all random choices, but timing depends on the
+ * machine, so a seed reproduces the faults and not the exact run.
  */
 final class Torture {
     private static final String DISK = "96m";

@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Runs {@link Torture} for one minute with a fixed seed. {@code bin/torture} runs longer, with a fresh one. */
+/** Runs {@link Torture} for one minute with a fixed seed. {@code bin/trial torture} runs longer, with a fresh one. */
 @Isolated("its recovery deadlines need CPU time")
 class TortureTest {
     @Test

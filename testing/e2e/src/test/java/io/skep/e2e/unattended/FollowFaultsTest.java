@@ -205,7 +205,7 @@ class FollowFaultsTest {
     private void startServer() throws IOException {
         lab.hosts().forEach(host -> host.docker("tag", "bb:1", IMAGE).expect());
         server = new ProcessBuilder(
-                        System.getProperty("skep.home") + "/bin/lib/git-server",
+                        System.getProperty("skep.home") + "/testing/lib/git-server",
                         served.toString(),
                         lab.gateway(),
                         Path.of(System.getProperty("skep.newer.docker"))

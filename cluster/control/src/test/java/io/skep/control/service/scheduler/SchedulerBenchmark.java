@@ -54,7 +54,7 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
 /**
- * Measures task placements per second of CPU time: {@code bin/benchmark placement}.
+ * Measures task placements per second of CPU time: {@code bin/measure benchmark placement}.
  *
  * <p>Each round starts with pending tasks and a new scheduler, so the time includes filling its caches. It ends when
  * all tasks are placed, or after two seconds. The time includes writing placements to the state, as in production, but

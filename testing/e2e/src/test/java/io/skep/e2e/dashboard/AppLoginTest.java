@@ -2,7 +2,6 @@ package io.skep.e2e.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.install.EarlierRelease;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.SharedHosts;
@@ -181,23 +180,15 @@ class AppLoginTest {
 
     @Test
     @EnabledIfSystemProperty(named = "skep.proxy.faults", matches = "true", disabledReason = "runs in bin/test --long")
-    void failsClosedOnAnOlderNodeAndNeedsNoQuorum() throws Exception {
+    void needsNoQuorum() throws Exception {
         try (Lab lab = new Lab("applog")) {
-            failsClosedAndNeedsNoQuorum(withApps(new ProxyLab(lab, 2)));
+            revokesAndLosesTheManagers(withApps(new ProxyLab(lab, 2)));
         }
     }
 
-    private static void failsClosedAndNeedsNoQuorum(ProxyLab cluster) throws Exception {
+    private static void revokesAndLosesTheManagers(ProxyLab cluster) throws Exception {
         Lab lab = cluster.lab();
         LabHost manager = cluster.manager();
-        LabHost old = lab.add(3);
-        old.startRelease(EarlierRelease.V0_3_0.build() + "/bin/skepd");
-        cluster.swarm().join(old, "worker");
-        cluster.awaitResponse(old.address(), PasskeyLogin.ORIGIN + "/login.html", "<title>Log in");
-        for (String url : List.of(PHOTOS, PHOTOS + "/admin", "https://open.apps.home")) {
-            cluster.awaitResponse(old.address(), url, "404 Not Found", "-HRemote-User: ben");
-        }
-
         String revoked = token(cluster, "carl");
         assertThat(cluster.curl(lab.host(2).address(), PHOTOS, revoked).expect())
                 .contains("remote-user: carl");

@@ -15,9 +15,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Upgrades a manager whose users 0.4.0 has stored, and manages them with the CLI and the dashboard. */
+/** Upgrades a manager whose users the last release has stored, and manages them with the CLI and the dashboard. */
 class UsersUpgradeTest {
-    private static final EarlierRelease RELEASE = EarlierRelease.V0_4_0;
+    private static final EarlierRelease RELEASE = EarlierRelease.LAST;
     private static final String NOTES = "https://notes.home";
 
     private final Lab lab = new Lab("users");
@@ -43,7 +43,6 @@ class UsersUpgradeTest {
                 Browser ben = PasskeyLogin.browser(cluster, manager.address())) {
             PasskeyLogin.accept(owner, PasskeyLogin.invite(manager, "zoe", "--role=admin"), "as dashboard:zoe");
             PasskeyLogin.accept(ben, PasskeyLogin.invite(manager, "ben"), "as dashboard:ben (viewer)");
-            skep("dashboard invite ben --role=admin").expect();
             skep("dashboard invite carla --role=guest").expect();
             String file = """
                     {"User": "ben", "Role": "operator", "Stacks": ["blog"], "Fingerprint": "%s"}""".formatted("a".repeat(64));
@@ -52,7 +51,6 @@ class UsersUpgradeTest {
                             .status())
                     .isEqualTo(200);
             String token = "-H" + skep("user token dora notes.home").lines().getFirst();
-            assertThat(skep("user role ben viewer").expectFailure()).contains("needs Skep 0.5.0");
             String before = rights();
             assertThat(before).containsPattern("ben +certificate +operator +blog");
 
@@ -77,11 +75,7 @@ class UsersUpgradeTest {
             Await.untilMatches(
                     "the token's use is listed",
                     Duration.ofMinutes(2),
-                    () -> {
-                        // The first request may have met the configuration of 0.4.0, which records no use.
-                        cluster.awaitResponse(manager.address(), NOTES, "remote-user: dora", token);
-                        return skep("user ls").lines();
-                    },
+                    () -> skep("user ls").lines(),
                     lines -> lines.stream().anyMatch(line -> line.matches(".* dora +token .* ago")));
         }
     }
@@ -101,10 +95,6 @@ class UsersUpgradeTest {
         assertThat(skep("dashboard invite carla").expect()).contains("carla as guest");
         assertThat(skep("user invite dora").expect()).contains("dora as guest");
         assertThat(skep("user invite zoe").expect()).contains("zoe as admin");
-        RELEASE.skep(lab.host(1), "dashboard", "invite", "zoe").expect();
-        assertThat(skep("user ls").expect())
-                .containsPattern("zoe +invitation +viewer")
-                .containsPattern("zoe +passkey +admin");
     }
 
     /** Ben has the first row, and the dialog starts with the weakest role. */

@@ -16,7 +16,7 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Runs the same steps with the clients and daemons of a release and of this build, in all four pairs. */
+/** Runs the same steps with the clients and daemons of the last release and of this build, in all four pairs. */
 class ClientDaemonPairsTest {
     private final Lab lab = new Lab("pairs");
 
@@ -27,7 +27,7 @@ class ClientDaemonPairsTest {
 
     @Test
     void allPairsHaveTheEffectsOfTheRelease() throws Exception {
-        EarlierRelease release = EarlierRelease.V0_5_0;
+        EarlierRelease release = EarlierRelease.LAST;
         Future<List<Effect>> released;
         Future<List<Effect>> oldClient;
         Future<List<Effect>> oldDaemon;

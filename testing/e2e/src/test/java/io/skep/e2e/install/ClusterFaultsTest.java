@@ -24,8 +24,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The scenarios of {@code skep cluster} that are too long for every test run. {@code bin/trial cluster-faults} runs
@@ -60,24 +58,6 @@ final class ClusterFaultsTest {
         return lab.laptop().resolve(name);
     }
 
-    /** Returns a Debian package of a release from before {@code skep cluster}. */
-    private static Path levelTwoPackage(DebianLab lab) {
-        Path tree = EarlierRelease.V0_1_0_LEVEL_2.build();
-        return variant(lab, "old", """
-                old=%s home=usr/lib/skep
-                mkdir $home/old
-                mv $home/packed/*/java $home/old/
-                cp -r $old/target/dist/current/{lib,native} $home/old/
-                rm -r $home/packed/*
-                mv $home/old $home/packed/1000000000000000000
-                cp -r $old/bin $old/packaging $home/
-                # That release ignores SKEP_TRAIN.
-                echo '#!/bin/sh' >$home/bin/lib/train
-                install -m 755 $old/packaging/debian/{postinst,prerm,postrm} DEBIAN/
-                sed -i 's/^Version:.*/Version: 0.0.1/' DEBIAN/control
-                """.formatted(tree));
-    }
-
     private static List<String> onEach(List<DebianHost> hosts, String lines) {
         return hosts.stream().map(host -> host.shell(lines).expect()).toList();
     }
@@ -101,9 +81,9 @@ final class ClusterFaultsTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"V0_4_0", "V0_5_0"})
-    void upgradesAReleaseUnderTrafficAndRollsBackAFailure(EarlierRelease earlier) throws IOException {
+    @Test
+    void upgradesTheLastReleaseUnderTrafficAndRollsBackAFailure() throws IOException {
+        EarlierRelease earlier = EarlierRelease.LAST;
         try (DebianLab lab = new DebianLab("clu")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = lab.addBare(1, 2, 3, 4);
@@ -198,22 +178,6 @@ final class ClusterFaultsTest {
             assertThat(laptop.docker("exec db.1 cat /data/rows")).isEqualTo("started");
             assertThat(laptop.run(0, "skep cluster plan --package " + current)).isEqualTo("No changes.");
             assertThat(laptop.run(0, oldSkep + "cluster status")).contains("leader");
-        }
-    }
-
-    @Test
-    void upgradesAReleaseWithoutStateBackups() throws IOException {
-        try (DebianLab lab = new DebianLab("clo")) {
-            ProvisionedLab laptop = new ProvisionedLab(lab);
-            laptop.write("", "address: " + lab.addBare(1).getFirst().name() + ", role: manager");
-            Path current = packages(lab);
-            laptop.apply(0, "--package " + levelTwoPackage(lab));
-
-            assertThat(laptop.apply(0, "--package " + current)).contains(": upgraded");
-
-            assertThat(laptop.run(0, "age -d " + KEY_AND_FIRST_BACKUP + " | tar -tz"))
-                    .contains("swarm/raft/");
-            assertThat(laptop.run(0, "skep volume policy --context home")).isEqualTo("pinned");
         }
     }
 

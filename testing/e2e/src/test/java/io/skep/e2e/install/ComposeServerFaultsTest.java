@@ -68,11 +68,11 @@ final class ComposeServerFaultsTest {
     void applyUpgradesAServerThatTheLastReleaseHasAdopted() throws IOException {
         try (ComposeServer server = new ComposeServer("srvold")) {
             server.startAllApps("28");
-            server.installClient(EarlierRelease.V0_5_0);
+            server.installClient(EarlierRelease.LAST);
             server.type(ADOPT);
             server.assertOnSkepWithoutCompose();
             String version = "docker version --format '{{.Server.Version}} {{json .Server.Components}}'";
-            assertThat(server.type(version)).contains(EarlierRelease.V0_5_0.version());
+            assertThat(server.type(version)).contains(EarlierRelease.LAST.version());
             String containers = server.containers();
             // The others look up a service's name, which waits for the daemon.
             List<ServerApp> direct =
@@ -86,7 +86,7 @@ final class ComposeServerFaultsTest {
             server.assertOnSkepWithoutCompose();
             assertThat(direct).flatMap(ServerApp::takeFailures).isEmpty();
             assertThat(server.containers()).isEqualTo(containers);
-            assertThat(server.type(version)).doesNotContain(EarlierRelease.V0_5_0.version());
+            assertThat(server.type(version)).doesNotContain(EarlierRelease.LAST.version());
             assertThat(server.type("skep cluster plan")).contains("No changes.");
 
             server.host.reboot();
@@ -99,7 +99,7 @@ final class ComposeServerFaultsTest {
     void settlesTheStacksThatTheLastReleaseHasBegun() throws IOException {
         try (ComposeServer server = new ComposeServer("srvi")) {
             server.startLightApps("28");
-            server.installClient(EarlierRelease.of("0.6.0"));
+            server.installClient(EarlierRelease.LAST);
             server.type("cp -a .local/share/skep-client earlier-client");
             String earlier = "earlier-client/bin/" + ADOPT;
             server.installClient();
@@ -119,7 +119,7 @@ final class ComposeServerFaultsTest {
     void beginsAgainIfTheLastReleaseHasNotStartedAllStacks() throws IOException {
         try (ComposeServer server = new ComposeServer("srvh")) {
             server.startLightApps("28");
-            server.installClient(EarlierRelease.of("0.6.0"));
+            server.installClient(EarlierRelease.LAST);
             server.killAt(": starting the apps", ADOPT);
 
             server.installClient();

@@ -9,28 +9,27 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** A release that the upgrade and compatibility tests start from. */
+/**
+ * A release that tests run beside this build. {@code bin/test} reads the commits here, and expects the last one last.
+ */
 public enum EarlierRelease {
-    V0_1_0_LEVEL_2("dc20863"),
-    V0_3_0("aaa6facf"),
-    V0_4_0("61094533"),
-    V0_5_0("84f8a4334");
+    /** Its nodes and clients are refused. Those of 0.5.0 would not do: its client sends what that of 0.6.0 does. */
+    TOO_OLD("0.4.0", "61094533"),
+    /** It mixes with this build, for a rolling upgrade. */
+    LAST("0.6.0", "6b8626433");
 
     private static final Map<EarlierRelease, Path> TREES = new ConcurrentHashMap<>();
 
+    private final String version;
     private final String commit;
 
-    EarlierRelease(String commit) {
+    EarlierRelease(String version, String commit) {
+        this.version = version;
         this.commit = commit;
     }
 
-    /** Takes a version such as {@code 0.4.0}. */
-    public static EarlierRelease of(String version) {
-        return valueOf("V" + version.replace('.', '_'));
-    }
-
     public String version() {
-        return name().replaceFirst("V(\\d+)_(\\d+)_(\\d+).*", "$1.$2.$3");
+        return version;
     }
 
     /** Builds the release unless it is built already, and returns its source tree. */

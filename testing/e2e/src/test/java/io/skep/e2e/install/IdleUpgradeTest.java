@@ -12,8 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.api.Test;
 
 /** Upgrades a node whose services and containers have ended in various ways, and checks that none of them starts. */
 class IdleUpgradeTest {
@@ -29,20 +28,16 @@ class IdleUpgradeTest {
       server: {<<: *app, command: sleep 1000, volumes: [/data]}
     """;
 
-    /** Since 0.5.0, these are restarted as workers. */
-    private static final String REPLICAS = "  pair: {<<: *app, command: 'true', deploy: {replicas: 2}}\n";
-
-    @ParameterizedTest
-    @EnumSource(names = {"V0_4_0", "V0_5_0"})
-    void anUpgradeStartsNothing(EarlierRelease release) throws IOException {
+    @Test
+    void anUpgradeStartsNothing() throws IOException {
+        EarlierRelease release = EarlierRelease.LAST;
         try (Lab lab = new Lab("idle")) {
             LabHost host = lab.add(1);
             LabSwarm swarm = new LabSwarm(lab);
             host.startRelease(release.skepd());
             host.load(lab.image());
             swarm.init(host);
-            Path file = Files.writeString(
-                    lab.state().resolve("compose.yaml"), SERVICES + (release == EarlierRelease.V0_4_0 ? REPLICAS : ""));
+            Path file = Files.writeString(lab.state().resolve("compose.yaml"), SERVICES);
             release.skep(host, "stack", "deploy", "--resolve-image=never", "-c", file.toString(), "idle")
                     .expect();
             release.skep(host, "stop", "idle_stopped").expect();

@@ -1,7 +1,6 @@
 package io.skep.e2e.lab;
 
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +12,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
 
 /**
  * Sends continuous HTTP requests to a published port, with one client per host and a new connection per request. The
@@ -24,29 +22,18 @@ public final class HttpLoad implements AutoCloseable {
 
     private static final long PAUSE_NANOS = 10_000_000;
 
-    /** Below the ephemeral range, and more than two clients use while conntrack keeps a closed connection (120 s). */
-    private static final int FIRST_CLIENT_PORT = 5000;
-
-    private static final int CLIENT_PORTS = 27_000;
-
     public final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
     public final AtomicInteger answered = new AtomicInteger();
     private final List<Thread> threads = new ArrayList<>();
-    private final AtomicInteger portsUsed = new AtomicInteger();
     private volatile boolean ends;
 
     public HttpLoad(List<LabHost> hosts) {
-        this(hosts, _ -> false);
-    }
-
-    /** @param needsUnusedPort whether a host's next request must come from a port that it has not seen lately */
-    public HttpLoad(List<LabHost> hosts, Predicate<LabHost> needsUnusedPort) {
         for (LabHost host : hosts) {
             threads.add(Thread.ofPlatform().daemon().start(() -> {
                 while (!ends) {
                     Instant begun = Instant.now();
-                    try (Socket socket = needsUnusedPort.test(host) ? socketWithUnusedPort(host) : new Socket()) {
-                        get(socket, host, "/name");
+                    try {
+                        get(host, "/name");
                         answered.incrementAndGet();
                     } catch (IOException e) {
                         failures.add(begun + " to " + host.name() + ", until " + Instant.now() + ": " + e);
@@ -66,22 +53,6 @@ public final class HttpLoad implements AutoCloseable {
         close();
         for (Thread thread : threads) {
             thread.join();
-        }
-    }
-
-    private Socket socketWithUnusedPort(LabHost host) throws IOException {
-        while (true) {
-            Socket socket = new Socket();
-            try {
-                int port = FIRST_CLIENT_PORT + portsUsed.getAndIncrement() % CLIENT_PORTS;
-                socket.bind(new InetSocketAddress(host.gateway(), port));
-                return socket;
-            } catch (BindException e) {
-                socket.close();
-                if (ends) {
-                    throw e;
-                }
-            }
         }
     }
 

@@ -102,10 +102,6 @@ public final class LabHost {
         List<String> command = new ArrayList<>(List.of("start", String.valueOf(number), "--"));
         command.addAll(EngineKind.commandWithContainers(this, hosts("cgroup")));
         command.set(command.indexOf(EngineKind.skepd()), skepd);
-        if (!skepd.equals(EngineKind.skepd())) {
-            // Releases up to 0.3.0 cannot mount a secret with Debian 12's crun.
-            command.add("--default-runtime=runc");
-        }
         lab.hosts(command.toArray(String[]::new));
         hosts("wait");
     }

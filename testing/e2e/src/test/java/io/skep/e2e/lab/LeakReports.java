@@ -5,7 +5,7 @@ import java.util.Map;
 
 /** The reports of Netty's leak detector in the logs of the lab's daemons. */
 final class LeakReports {
-    /** Makes {@code bin/skepd} track every buffer. Earlier releases ignore it. */
+    /** Makes {@code bin/skepd} track every buffer. */
     static final Map.Entry<String, String> DETECTION = Map.entry("SKEP_LEAK_DETECTION", "paranoid");
 
     private LeakReports() {}

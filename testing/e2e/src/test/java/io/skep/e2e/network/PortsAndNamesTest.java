@@ -18,8 +18,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests bound ports, aliases and a task's own names on two Skep nodes and a third engine that knows none of them.
  *
- * <p>That engine is the installed Docker. {@code -Dskep.peer=newer} selects the newer Docker, and
- * {@code -Dskep.peer=PATH} the skepd of an earlier release.
+ * <p>That engine is the installed Docker. {@code -Dskep.peer=newer} selects the newer Docker.
  */
 class PortsAndNamesTest {
     private static final String PEER = System.getProperty("skep.peer", "");
@@ -87,11 +86,7 @@ class PortsAndNamesTest {
             lab.add(i).startWithContainers();
         }
         LabHost peer = PEER.equals("newer") ? lab.addNewerDocker(3) : lab.add(3);
-        if (PEER.startsWith("/")) {
-            peer.startRelease(PEER);
-        } else {
-            peer.start(EngineKind.DOCKER);
-        }
+        peer.start(EngineKind.DOCKER);
         lab.hosts().forEach(host -> host.load(lab.image()));
         swarm.init(manager());
         swarm.join(worker(), "worker");
@@ -101,13 +96,9 @@ class PortsAndNamesTest {
 
     private void boundPortsAreClosedToTheLan() {
         awaitBoundPorts("v1");
-        if (PEER.startsWith("/")) {
-            Await.untilEquals("the response", LabSwarm.SOON, "v1", () -> get(worker(), peer().address() + ":8090"));
-        } else {
-            // Without IPVS a Docker Engine opens no ingress port, so this checks what it has learned from gossip.
-            Await.untilContains(this::ingressOfPeer, "Publish: 8090", "storage");
-            assertThat(ingressOfPeer()).doesNotContain("Publish: 8080", "Publish: 8081");
-        }
+        // Without IPVS a Docker Engine opens no ingress port, so this checks what it has learned from gossip.
+        Await.untilContains(this::ingressOfPeer, "Publish: 8090", "storage");
+        assertThat(ingressOfPeer()).doesNotContain("Publish: 8080", "Publish: 8081");
         assertThat(get(peer(), "127.0.0.1:8080")).contains("refused");
         for (LabHost host : lab.hosts()) {
             LabHost client = host == worker() ? peer() : worker();

@@ -7,11 +7,10 @@ import io.skep.e2e.replica.ReplicaCluster.Pair;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** Three managers of a release are upgraded one at a time, while a client writes to a replicated volume. */
+/** Three managers of the last release are upgraded one at a time, while a client writes to a replicated volume. */
 @Tag("privileged")
 @Tag("slow")
 @Order(4)
@@ -19,14 +18,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class ReplicaUpgradeTest {
     private static final String VOLUME = Database.SQLITE.fullName();
 
-    /** The replicas of 0.4.0 are preallocated, and those of later releases are sparse. */
-    @ParameterizedTest
-    @EnumSource(names = {"V0_4_0", "V0_5_0"})
-    void thePairKeepsEveryAcknowledgedRowAndStillFailsOver(EarlierRelease release) {
+    @Test
+    void thePairKeepsEveryAcknowledgedRowAndStillFailsOver() {
+        EarlierRelease release = EarlierRelease.LAST;
         try (ReplicaCluster cluster = new ReplicaCluster("rup", List.of(Database.SQLITE), release.build())) {
-            if (release != EarlierRelease.V0_4_0) {
-                cluster.omitSizeLabel(Database.SQLITE);
-            }
+            cluster.omitSizeLabel(Database.SQLITE);
             cluster.form();
             cluster.deploy(1, "replicated", "1", "").expect();
             Pair before = cluster.awaitSync(VOLUME);

@@ -2,7 +2,6 @@ package io.skep.e2e.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.install.EarlierRelease;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
@@ -165,7 +164,7 @@ class ProjectFilesTest {
     }
 
     @Test
-    void noClientLosesFilesOfAWritableDirectory() throws IOException {
+    void noDeploymentLosesFilesOfAWritableDirectory() throws IOException {
         Path album = Files.createDirectories(lab.state().resolve("album"));
         Files.writeString(
                 album.resolve("compose.yaml"),
@@ -180,7 +179,7 @@ class ProjectFilesTest {
         edit(
                 album,
                 "git init -q; mkdir conf uploads; echo first >conf/a.conf; echo cat >uploads/cat.jpg; echo dog >uploads/dog.jpg; git add uploads");
-        EarlierRelease.V0_3_0.skep(manager, deploy).expect();
+        manager.skep(deploy).expect();
         edit(album, "echo edited >conf/a.conf; echo added >conf/b.conf; git rm -qf uploads/cat.jpg");
         Shell.Result removal = manager.skep(deploy);
         removal.expect();
@@ -191,12 +190,12 @@ class ProjectFilesTest {
         assertThat(shell("cat \"$1\"/cat.jpg", dataOf(kept))).isEqualTo("cat");
 
         String running = task.get();
-        EarlierRelease.V0_3_0.skep(manager, deploy).expect();
+        manager.skep(deploy).expect();
         assertThat(task.get()).isEqualTo(running);
         assertThat(files.get()).isEqualTo("edited added dog");
 
         manager.skep("stack", "rm", "album").expect();
-        EarlierRelease.V0_3_0.skep(manager, deploy).expect();
+        manager.skep(deploy).expect();
         assertThat(files.get()).isEqualTo("edited added dog");
     }
 

@@ -2,7 +2,6 @@ package io.skep.e2e.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.install.EarlierRelease;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
 import io.skep.e2e.lab.Lab;
@@ -61,29 +60,6 @@ class ActivityLeaseTest {
         export.get(1, TimeUnit.MINUTES).expect();
         assertThat(exported.resolve("result")).hasContent("migrated");
         assertThat(data(target).resolve("result")).hasContent("migrated");
-    }
-
-    @Test
-    void anOlderLeaderNeedsNoLeases() throws Exception {
-        leader.startRelease(EarlierRelease.V0_4_0.skepd());
-        deploy();
-        var run = startMigration();
-        Path exported = lab.state().resolve("exported");
-        var export = inBackground(target, "volume", "export", "data", exported.toString());
-        target.skep(
-                        "volume",
-                        "import",
-                        "other",
-                        Files.createDirectory(lab.state().resolve("empty")).toString())
-                .expect();
-        target.skep("volume", "rm", "other").expect();
-        assertThat(export).isNotDone();
-
-        Files.createFile(data(source).resolve("go"));
-
-        run.get(1, TimeUnit.MINUTES).expect();
-        export.get(1, TimeUnit.MINUTES).expect();
-        assertThat(exported.resolve("result")).hasContent("migrated");
     }
 
     private CompletableFuture<Shell.Result> startMigration() {

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Deploys one stack in turn with skep, the docker CLI and the client of 0.3.0. Its data is in the image's volume. */
+/**
+ * Deploys one stack in turn with skep, the docker CLI and the client of the last release. Its data is in the image's
+ * volume.
+ */
 @Tag("privileged")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MixedClientsTest {
@@ -44,17 +47,17 @@ class MixedClientsTest {
         host.skep(deploy(1)).expect();
         host.docker("exec", "notes_app.1", "sh", "-c", "echo rows >/data/rows").expect();
 
-        EarlierRelease.V0_3_0.skep(host, deploy(1)).expect();
+        EarlierRelease.LAST.skep(host, deploy(1)).expect();
         assertThat(host.docker("service", "ps", "-q", "notes_app").lines()).hasSize(1);
-        EarlierRelease.V0_3_0.skep(host, deploy(2)).expect();
+        EarlierRelease.LAST.skep(host, deploy(2)).expect();
         awaitRows(2);
-        assertThat(history()).containsPattern("(?m)^3 .* app: .*\\(current\\)");
+        assertThat(history()).containsPattern("(?m)^2 .* app: .*\\(current\\)");
 
-        EarlierRelease.V0_3_0.skep(host, deploy(3)).expect();
+        EarlierRelease.LAST.skep(host, deploy(3)).expect();
         Shell.Result docker = host.docker(deploy(4));
         assertThat(docker.expect() + docker.err()).contains("keeps the image's volume /data");
         awaitRows(4);
-        assertThat(history()).containsPattern("(?m)^5 .* app: .*\\(current\\)");
+        assertThat(history()).containsPattern("(?m)^4 .* app: .*\\(current\\)");
         host.skep("stack", "rollback", "notes").expect();
         awaitRows(3);
 
@@ -66,8 +69,8 @@ class MixedClientsTest {
         host.docker(deploy(6)).expect();
         awaitRows(6);
         assertThat(history())
-                .containsPattern("(?m)^8 .* app: removed")
-                .containsPattern("(?m)^9 .* app: added .*\\(current\\)");
+                .containsPattern("(?m)^7 .* app: removed")
+                .containsPattern("(?m)^8 .* app: added .*\\(current\\)");
         assertThat(host.skep(deploy(6)).expect()).contains("is up to date");
     }
 

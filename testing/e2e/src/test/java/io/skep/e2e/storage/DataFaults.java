@@ -1,7 +1,5 @@
 package io.skep.e2e.storage;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.skep.common.volume.OldDataAdvice;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
@@ -149,16 +147,18 @@ final class DataFaults {
                     () -> manager.docker("swarm", "leave", "--force").err().contains("not part of a swarm"),
                     manager::diagnostics);
             // Other faults may keep the app from answering.
-            assertThat(manager.skep(
-                                    "recover",
-                                    "--yes",
-                                    "--timeout=1s",
-                                    "--backup-file=" + file,
-                                    passphrase,
-                                    "--advertise-addr",
-                                    manager.address())
-                            .out())
-                    .contains("is now the only manager");
+            Shell.Result recovery = manager.skep(
+                    "recover",
+                    "--yes",
+                    "--timeout=1s",
+                    "--backup-file=" + file,
+                    passphrase,
+                    "--advertise-addr",
+                    manager.address());
+            if (!recovery.out().contains("is now the only manager")) {
+                throw new AssertionError(
+                        "skep recover has not restored the cluster: " + recovery.out() + recovery.err());
+            }
             manager.docker("node", "update", "--availability=drain", "self");
             for (String lost : manager.docker("node", "ls", "--format={{.ID}} {{.Hostname}} {{.Status}}")
                     .lines()) {

@@ -39,14 +39,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Deploys each Compose file below a directory to a drained manager; see {@code bin/compose-corpus}. Images are neither
- * pulled nor built.
+ * Deploys each Compose file below a directory to a drained manager; see {@code bin/trial compose-corpus}. Images are
+ * neither pulled nor built.
  */
 @Tag("privileged")
 @EnabledIfSystemProperty(
         named = "skep.compose.corpus",
         matches = ".+",
-        disabledReason = "needs a collection of Compose files; see bin/compose-corpus")
+        disabledReason = "needs a collection of Compose files; see bin/trial compose-corpus")
 class ComposeCorpusTest {
     private static final DeployOptions OPTIONS =
             new DeployOptions(false, DeployOptions.Resolve.NEVER, RegistryLogins.NONE);

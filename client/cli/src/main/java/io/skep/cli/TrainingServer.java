@@ -3,7 +3,6 @@ package io.skep.cli;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.skep.apitypes.balance.BalanceRoutes;
-import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.log.LogRoutes;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackRoutes;
@@ -55,7 +54,6 @@ record TrainingServer(String host, Closeable listener) implements Closeable {
     private static final String PROGRESS = """
             {"Services": [{"Name": "shop_app", "Started": true, "Ready": true}]}""";
     private static final Map<String, String> FOR_DEPLOYMENT = Map.of(
-            ClusterRoutes.FEATURES.pattern(), "{\"Level\": 7}",
             StackRoutes.CHECK.pattern(), "{\"Services\": [{\"Changed\": true}]}",
             DeploymentRoutes.START.at("shop").path(), DEPLOYMENT,
             DeploymentRoutes.INSPECT.at("d").path(), DEPLOYMENT,

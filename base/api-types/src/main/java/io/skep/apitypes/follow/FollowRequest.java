@@ -39,8 +39,6 @@ public record FollowRequest(
         @JsonName("SSHKnownHosts") String sshKnownHosts,
         String envFile,
         Map<String, String> registryLogins) {
-    /** Managers below this feature level ignore {@code ComposeFiles}, and deploy the default files. */
-    public static final int COMPOSE_FILES_LEVEL = 6;
 
     /** Omits the credentials. */
     @Override

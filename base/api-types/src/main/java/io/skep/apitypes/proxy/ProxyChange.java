@@ -2,7 +2,6 @@ package io.skep.apitypes.proxy;
 
 import io.skep.apitypes.json.JsonName;
 import io.skep.apitypes.json.OmitEmpty;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,25 +27,4 @@ public record ProxyChange(
         @Nullable Integer outsidePort,
         @Nullable TunnelSettings tunnel,
         @Nullable Boolean requestLog,
-        @Nullable List<DeviceRoute> externalRoutes) {
-    /** The feature level of the outside port, the tunnel, the request log and external routes. */
-    public static final int ROUTING_LEVEL = 6;
-
-    /** Returns the settings that it turns on, and that a manager below {@link #ROUTING_LEVEL} would ignore. */
-    public List<String> routingFeatures() {
-        List<String> features = new ArrayList<>();
-        if (outsidePort != null && outsidePort != 0) {
-            features.add("an outside port");
-        }
-        if (tunnel != null && !tunnel.equals(TunnelSettings.CLOSED)) {
-            features.add("a tunnel");
-        }
-        if (requestLog != null && requestLog) {
-            features.add("the request log");
-        }
-        if (externalRoutes != null && !externalRoutes.isEmpty()) {
-            features.add("a route to a device");
-        }
-        return features;
-    }
-}
+        @Nullable List<DeviceRoute> externalRoutes) {}

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param source the files to store with it, which needs the operator role for the stack; if omitted, the stack keeps
  *     its files
  * @param followsPolicy with {@code Plain} and without {@code CopyIfCheap}: the stack's policy decides on the copy and
- *     the rollback; since 0.6.0
+ *     the rollback
  */
 public record DeploymentRequest(
         List<Service> services,

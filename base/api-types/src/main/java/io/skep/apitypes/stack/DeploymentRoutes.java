@@ -70,7 +70,7 @@ public final class DeploymentRoutes {
     public static final ApiRoute<None, None, List<RemovedStack>> REMOVED =
             ApiRoute.of("GET", "/skep/removed-stacks").returnsList(RemovedStack.class);
 
-    /** Replaces the files of the current deployment, and changes no service. It needs feature level 7. */
+    /** Replaces the files of the current deployment, and changes no service. */
     public static final ApiRoute<None, SourceUpdate, None> PUT_SOURCE = ApiRoute.of("PUT", "/skep/stacks/{name}/source")
             .takes(SourceUpdate.class)
             .returnsNoBody(200);

@@ -23,11 +23,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A label that has a meaning to Skep. This table is the single source for the keys, the spelling check, the feature
- * levels, the access rules and docs/reference/labels.md.
+ * A label that has a meaning to Skep. This table is the single source for the keys, the spelling check, the access
+ * rules and docs/reference/labels.md.
  *
- * <p>The columns are the key, the objects that have it, who sets it, its {@link #level}, what an operator needs, its
- * value and its effect. The last two are Markdown. Where a message can name one of several labels, it names the first.
+ * <p>The columns are the key, the objects that have it, who sets it, what an operator needs, its value and its effect.
+ * The last two are Markdown. Where a message can name one of several labels, it names the first.
  */
 @SuppressWarnings("ImmutableEnumChecker")
 public enum SkepLabel {
@@ -35,7 +35,6 @@ public enum SkepLabel {
             "io.skep.aliases",
             List.of(SERVICE),
             USER,
-            5,
             OPERATOR,
             "up to 32 names, separated by commas",
             "more [DNS names](../guides/ports-and-names.md#names-of-a-service) on the service's networks; a"
@@ -44,7 +43,6 @@ public enum SkepLabel {
             "io.skep.container-name",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "a name",
             "what [commands](../guides/daily-use.md#names) call its container; deployments set it from"
@@ -53,7 +51,6 @@ public enum SkepLabel {
             "io.skep.name",
             List.of(SERVICE, CONTAINER),
             USER,
-            0,
             grant("name"),
             "names, separated by commas or spaces",
             "extra names in the [LAN DNS](../guides/floating-address.md#lan-dns)"),
@@ -63,7 +60,6 @@ public enum SkepLabel {
             "io.skep.update",
             List.of(SERVICE),
             USER,
-            5,
             OPERATOR,
             "`notify`, `digest`, `patch`, `minor`",
             "reports or installs [newer images](../guides/image-updates.md#automatic-image-updates)"),
@@ -71,7 +67,6 @@ public enum SkepLabel {
             "io.skep.update.window",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "such as `Sat,Sun 02:00-05:00`; default `always`",
             "when an update may start"),
@@ -79,7 +74,6 @@ public enum SkepLabel {
             "io.skep.update.timezone",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "an IANA time zone; default `UTC`",
             "the time zone of the window"),
@@ -87,7 +81,6 @@ public enum SkepLabel {
             "io.skep.update.min-age",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "a duration such as `3d`",
             "how long a new image must have been known"),
@@ -95,7 +88,6 @@ public enum SkepLabel {
             "io.skep.update.interval",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "at least `1m`; default `1h`",
             "the time between checks"),
@@ -103,7 +95,6 @@ public enum SkepLabel {
             "io.skep.update.timeout",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "at most `24h`; default `5m`",
             "how long a new image may take to come up"),
@@ -111,7 +102,6 @@ public enum SkepLabel {
             "io.skep.listen-ports",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "up to 16 TCP ports, separated by commas, or `none`",
             "where a [deployment](../guides/deploy.md#success-or-failure) expects its tasks to listen"),
@@ -119,7 +109,6 @@ public enum SkepLabel {
             "io.skep.safe-update",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "`rolling`",
             "[safe updates](../guides/deploy.md#update-without-downtime) of its stack roll, without a"
@@ -128,7 +117,6 @@ public enum SkepLabel {
             "io.skep.drain-timeout",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "a duration; default `5m`",
             "how long a `start-first` task on a [drained node](../operations/hosts.md#drain-a-node) waits"
@@ -137,7 +125,6 @@ public enum SkepLabel {
             "io.skep.rebalance",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "`true`, `false`",
             "a [rebalance](../operations/hosts.md#rebalance-and-drain) moves its tasks despite local data, or never"),
@@ -145,7 +132,6 @@ public enum SkepLabel {
             "io.skep.rotate",
             List.of(SECRET, CONFIG),
             USER,
-            0,
             OPERATOR,
             "`true`, `false`",
             "`docker stack deploy` [creates a version](../guides/compose.md#versions-and-the-docker-cli) when"
@@ -156,7 +142,6 @@ public enum SkepLabel {
             "io.skep.volumes",
             List.of(SERVICE),
             USER,
-            5,
             OPERATOR,
             "`keep`",
             "[pins its named and anonymous volumes](../guides/storage.md#named-volumes) under either policy"),
@@ -164,7 +149,6 @@ public enum SkepLabel {
             "io.skep.volumes.common",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "volume names, separated by commas",
             "with `keep`: pins these even if the service only reads them or has several replicas"),
@@ -172,7 +156,6 @@ public enum SkepLabel {
             "io.skep.binds",
             List.of(SERVICE),
             USER,
-            5,
             OPERATOR,
             "`locate`",
             "its tasks [go to nodes that have their bind sources](../guides/storage.md#absolute-bind-mounts)"),
@@ -180,7 +163,6 @@ public enum SkepLabel {
             "io.skep.binds.create",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "paths, separated by commas",
             "with `locate`: these are created if no node has them"),
@@ -188,7 +170,6 @@ public enum SkepLabel {
             "io.skep.binds.near",
             List.of(SERVICE),
             USER,
-            0,
             grant("mount"),
             "paths, separated by commas",
             "with `locate`: prefers the nodes that have most of these"),
@@ -196,7 +177,6 @@ public enum SkepLabel {
             "io.skep.project.directory",
             List.of(SERVICE),
             SKEP,
-            7,
             OPERATOR,
             "a host path",
             "the directory of a project whose paths are [used in place](../guides/storage.md#directories-in-place)"),
@@ -204,7 +184,6 @@ public enum SkepLabel {
             "io.skep.project.node",
             List.of(SERVICE),
             SKEP,
-            7,
             OPERATOR,
             "a node ID",
             "the node that has the project's directory"),
@@ -212,7 +191,6 @@ public enum SkepLabel {
             "io.skep.project.mounts",
             List.of(SERVICE),
             SKEP,
-            7,
             OPERATOR,
             "mount targets, separated by commas",
             "the binds that are paths of the project; they keep its tasks on that node"),
@@ -220,7 +198,6 @@ public enum SkepLabel {
             "io.skep.project.files",
             List.of(SERVICE),
             SKEP,
-            0,
             OPERATOR,
             "paths, separated by commas",
             "the Compose files of an adopted project, unless they are the default ones"),
@@ -228,7 +205,6 @@ public enum SkepLabel {
             "io.skep.project.env-files",
             List.of(SERVICE),
             SKEP,
-            0,
             OPERATOR,
             "paths, separated by commas",
             "the files that an adopted project reads instead of `.env`"),
@@ -236,7 +212,6 @@ public enum SkepLabel {
             "io.skep.project.variables",
             List.of(SERVICE),
             SKEP,
-            0,
             OPERATOR,
             "names, separated by commas",
             "the variables that an adopted service got from a shell; a deployment fails if its files use one that is not set"),
@@ -244,7 +219,6 @@ public enum SkepLabel {
             "io.skep.project.local-mounts",
             List.of(SERVICE),
             SKEP,
-            0,
             OPERATOR,
             "mount targets, separated by commas",
             "adopted data that cannot be pinned; deployments keep the service's constraint until its files change these mounts or have constraints"),
@@ -252,7 +226,6 @@ public enum SkepLabel {
             "io.skep.backup",
             List.of(SERVICE, LabelTarget.VOLUME),
             USER,
-            0,
             OPERATOR,
             "`pause`, `stop`, `live`, `off`",
             "how a volume is [backed up](../operations/backup.md#consistency); the volume's label wins"),
@@ -260,7 +233,6 @@ public enum SkepLabel {
             "io.skep.backup.command",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "a shell command",
             "runs in the container before each backup of its volumes"),
@@ -268,7 +240,6 @@ public enum SkepLabel {
             "io.skep.backup.disposable",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "mount targets, separated by commas",
             "these mounts are not reported as"
@@ -277,7 +248,6 @@ public enum SkepLabel {
             "io.skep.backup.elsewhere",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "mount targets, separated by commas",
             "these mounts are not reported as [unprotected](../operations/backup.md#what-is-backed-up), but"
@@ -286,7 +256,6 @@ public enum SkepLabel {
             "io.skep.backup.mounts",
             List.of(SERVICE),
             USER,
-            5,
             OPERATOR,
             "mount targets, separated by commas",
             "pins and [backs up](../operations/backup.md#binds-and-the-volumes-of-an-image) these"
@@ -295,7 +264,6 @@ public enum SkepLabel {
             "io.skep.data.mounts",
             List.of(SERVICE),
             USER,
-            7,
             OPERATOR,
             "mount targets, separated by commas",
             "treats these binds [like pinned volumes](../guides/storage.md#host-paths-as-volumes): backed up, copied by"
@@ -304,7 +272,6 @@ public enum SkepLabel {
             "io.skep.protect",
             List.of(SERVICE),
             USER,
-            7,
             ADMIN,
             "`true`, `false`, or `OPTION=VALUE`, separated by commas",
             "[protects](../guides/protect.md#in-the-compose-file) its whole stack; deployments set it from `x-skep-protect`"),
@@ -312,7 +279,6 @@ public enum SkepLabel {
             "io.skep.protect.mounts",
             List.of(SERVICE),
             SKEP,
-            7,
             ADMIN,
             "mount targets, separated by commas",
             "only in tasks: the mounts that are pinned because their stack is [protected](../guides/protect.md)"),
@@ -320,7 +286,6 @@ public enum SkepLabel {
             "io.skep.files",
             List.of(LabelTarget.VOLUME),
             SKEP,
-            5,
             SCOPE,
             "a digest",
             "the tree of [shipped files](../guides/storage.md#project-files) that belongs to the service's version"),
@@ -328,7 +293,6 @@ public enum SkepLabel {
             "io.skep.files.seed",
             List.of(LabelTarget.VOLUME),
             SKEP,
-            0,
             OPERATOR,
             "a digest",
             "the tree that fills a writable volume while it is empty"),
@@ -336,7 +300,6 @@ public enum SkepLabel {
             "io.skep.files.untracked",
             List.of(LabelTarget.VOLUME),
             SKEP,
-            6,
             OPERATOR,
             "a digest",
             "the tree of the files that git does not track, as far as they differ from the seed"),
@@ -344,7 +307,6 @@ public enum SkepLabel {
             "io.skep.files.removed",
             List.of(LabelTarget.VOLUME),
             SKEP,
-            6,
             OPERATOR,
             "a digest",
             "the tree that lists the shipped files to remove from a writable volume"),
@@ -352,7 +314,6 @@ public enum SkepLabel {
             "io.skep.files.revision",
             List.of(LabelTarget.VOLUME),
             SKEP,
-            6,
             OPERATOR,
             "a counter",
             "the order of a writable volume's versions; a lower value undoes the changes of higher ones"),
@@ -360,7 +321,6 @@ public enum SkepLabel {
             "io.skep.files.path",
             List.of(LabelTarget.VOLUME),
             SKEP,
-            0,
             OPERATOR,
             "a path in the project",
             "what `skep volume ls` shows for a volume whose name does not tell it"),
@@ -368,7 +328,6 @@ public enum SkepLabel {
             "io.skep.files.overwrite",
             List.of(LabelTarget.VOLUME),
             SKEP,
-            0,
             OPERATOR,
             "the counter of `--overwrite`",
             "each higher value writes both trees over the volume's files once"),
@@ -378,7 +337,6 @@ public enum SkepLabel {
             "io.skep.devices",
             List.of(SERVICE),
             USER,
-            4,
             grant("host-device"),
             "`/dev/PATH[:CONTAINER_PATH][:rwm]` or CDI names, separated by commas",
             "passes [devices](../guides/compose.md#devices-and-container-options) to the tasks, and places them on nodes that have them"),
@@ -386,7 +344,6 @@ public enum SkepLabel {
             "io.skep.gpus",
             List.of(SERVICE),
             USER,
-            4,
             grant("gpus"),
             "`all`, or a number",
             "passes [GPUs](../guides/compose.md#cdi-and-gpus) to the tasks, and places them on nodes that have"
@@ -395,7 +352,6 @@ public enum SkepLabel {
             "io.skep.privileged",
             List.of(SERVICE),
             USER,
-            4,
             grant("privileged"),
             "`true`, `false`",
             "like `docker run --privileged`"),
@@ -403,7 +359,6 @@ public enum SkepLabel {
             "io.skep.shm-size",
             List.of(SERVICE),
             USER,
-            4,
             grant("shm-size"),
             "a size such as `256m`",
             "like `docker run --shm-size`"),
@@ -411,7 +366,6 @@ public enum SkepLabel {
             "io.skep.security-opt",
             List.of(SERVICE),
             USER,
-            4,
             grant("security-opt"),
             "see [container options](../guides/compose.md#devices-and-container-options)",
             "like `docker run --security-opt`"),
@@ -419,16 +373,14 @@ public enum SkepLabel {
             "io.skep.group-add",
             List.of(SERVICE),
             USER,
-            4,
             grant("group-add"),
             "group names or IDs, separated by commas",
             "like `docker run --group-add`"),
-    PID("io.skep.pid", List.of(SERVICE), USER, 4, grant("pid"), "`host`", "like `docker run --pid`"),
+    PID("io.skep.pid", List.of(SERVICE), USER, grant("pid"), "`host`", "like `docker run --pid`"),
     IPC(
             "io.skep.ipc",
             List.of(SERVICE),
             USER,
-            4,
             grant("ipc"),
             "`host`, `private`, `shareable`, `none`",
             "like `docker run --ipc`"),
@@ -438,17 +390,15 @@ public enum SkepLabel {
             "io.skep.volume",
             List.of(LabelTarget.VOLUME),
             USER,
-            4,
             OPERATOR,
             "`pinned`, `replicated`, `ephemeral`, `shared`",
             "overrides the [volume policy](../guides/protect.md#pin-volumes); `replicated` keeps a [second"
-                    + " copy](../guides/protect.md#replicate-a-volume), and needs level 6; `shared` puts it on the"
+                    + " copy](../guides/protect.md#replicate-a-volume); `shared` puts it on the"
                     + " [cluster file system](../guides/storage.md#shared-volumes)"),
     VOLUME_SIZE(
             "io.skep.volume.size",
             List.of(LabelTarget.VOLUME),
             USER,
-            6,
             OPERATOR,
             "a size",
             "the space that a new [replicated volume](../guides/protect.md#size) reserves at least; without it, the volume is sparse"),
@@ -456,7 +406,6 @@ public enum SkepLabel {
             "io.skep.volume.writers",
             List.of(LabelTarget.VOLUME),
             USER,
-            0,
             OPERATOR,
             "`one`, `many`",
             "whether [a second task that writes to it"
@@ -466,7 +415,6 @@ public enum SkepLabel {
             "io.skep.volume.anonymous",
             List.of(LabelTarget.VOLUME),
             SKEP,
-            0,
             ADMIN,
             "`kept`",
             "tells a node that the manager has named an anonymous volume"),
@@ -476,7 +424,6 @@ public enum SkepLabel {
             "io.skep.schedule",
             List.of(SERVICE),
             USER,
-            4,
             OPERATOR,
             "cron expressions, separated by semicolons, or `@manual`",
             "runs a job on that [schedule](../guides/scheduled-jobs.md)"),
@@ -484,7 +431,6 @@ public enum SkepLabel {
             "io.skep.schedule.timezone",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "an IANA time zone; default `UTC`",
             "the time zone of the schedule"),
@@ -492,7 +438,6 @@ public enum SkepLabel {
             "io.skep.schedule.overlap",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "`skip` (default), `queue`, `replace`",
             "what a scheduled time does during a run"),
@@ -500,7 +445,6 @@ public enum SkepLabel {
             "io.skep.schedule.missed",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "`run` (default), `skip`",
             "whether a job runs once for the times that it has missed"),
@@ -508,7 +452,6 @@ public enum SkepLabel {
             "io.skep.schedule.timeout",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "a duration such as `1h30m`",
             "stops a run that takes longer"),
@@ -516,7 +459,6 @@ public enum SkepLabel {
             "io.skep.schedule.history",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "up to 100; default 10",
             "the number of runs that are kept"),
@@ -524,7 +466,6 @@ public enum SkepLabel {
             "io.skep.depends-on",
             List.of(SERVICE),
             USER,
-            4,
             SCOPE,
             "`SERVICE[:CONDITION][?]`, separated by commas",
             "tasks wait for [those services](../guides/compose.md#start-order)"),
@@ -532,7 +473,6 @@ public enum SkepLabel {
             "io.skep.compose",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "`true`, `false`",
             "its tasks [start and exit as with Docker Compose](../guides/compose.md#how-tasks-start-and-exit); `skep"
@@ -541,7 +481,6 @@ public enum SkepLabel {
             "io.skep.compose.restart",
             List.of(SERVICE),
             USER,
-            8,
             OPERATOR,
             "`no`, `always`, `unless-stopped`, `on-failure`",
             "if it has data, a [stopped container](deployment-rules.md#stopped-containers) is not replaced; `skep"
@@ -550,7 +489,6 @@ public enum SkepLabel {
             "io.skep.compose.expose",
             List.of(SERVICE),
             SKEP,
-            0,
             OPERATOR,
             "ports, separated by commas; may be empty",
             "its containers expose these and the published ports, and have Compose's project and service labels, for a proxy that reads the socket"),
@@ -558,7 +496,6 @@ public enum SkepLabel {
             "io.skep.near",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "the name of a service, or `CONTAINER@NODE` for a standalone container",
             "that service and all that name it [prefer one node](../guides/compose.md#traefik-and-the-docker-socket)"),
@@ -566,7 +503,6 @@ public enum SkepLabel {
             "io.skep.near.constraints",
             List.of(SERVICE),
             SKEP,
-            0,
             OPERATOR,
             "constraints, separated by commas",
             "those of all these services, which decide the node of the first task"),
@@ -576,7 +512,6 @@ public enum SkepLabel {
             "io.skep.ports",
             List.of(SERVICE),
             USER,
-            5,
             grant("port"),
             "`ADDRESS:PUBLISHED:TARGET[/udp]`, separated by commas",
             "[publishes ports on one address](../guides/ports-and-names.md#publish-a-port-on-one-address)"),
@@ -584,7 +519,6 @@ public enum SkepLabel {
             "io.skep.network-mode",
             List.of(SERVICE),
             USER,
-            5,
             SCOPE,
             "`service:NAME`, `none`",
             "a [network mode](../guides/ports-and-names.md#network-modes-and-fixed-addresses)"),
@@ -592,7 +526,6 @@ public enum SkepLabel {
             "io.skep.addresses",
             List.of(SERVICE),
             USER,
-            5,
             SCOPE,
             "`NETWORK=IP`, separated by commas",
             "the [fixed addresses](../guides/ports-and-names.md#network-modes-and-fixed-addresses) of a single replica"),
@@ -600,16 +533,14 @@ public enum SkepLabel {
             "io.skep.reserved",
             List.of(NETWORK),
             USER,
-            0,
             OPERATOR,
             "addresses, separated by commas",
             "only tasks that ask for them get them"),
-    ADOPTED("io.skep.adopted", List.of(NETWORK), SKEP, 0, OPERATOR, "an ID", "the Docker network that it replaces"),
+    ADOPTED("io.skep.adopted", List.of(NETWORK), SKEP, OPERATOR, "an ID", "the Docker network that it replaces"),
     NETWORK_NODE(
             "io.skep.adopted.node",
             List.of(NETWORK),
             SKEP,
-            7,
             OPERATOR,
             "a host name",
             "a bridge, macvlan or ipvlan network has its subnets on that node, and its tasks run only there"),
@@ -617,7 +548,6 @@ public enum SkepLabel {
             "io.skep.ipv6-nat",
             List.of(NETWORK),
             USER,
-            8,
             ADMIN,
             "true",
             "on a bridge network with IPv6, published ports forward IPv6 clients to their node's tasks, which see the"
@@ -626,7 +556,6 @@ public enum SkepLabel {
             "io.skep.adopted.near",
             List.of(NETWORK),
             SKEP,
-            0,
             OPERATOR,
             "as for `io.skep.near`",
             "the proxy that deployments keep the network's services near"),
@@ -634,7 +563,6 @@ public enum SkepLabel {
             "io.skep.probe",
             List.of(SERVICE),
             USER,
-            7,
             OPERATOR,
             "`off`, or `/PATH`, `PORT`, `PORT/PATH` and `rare`, separated by commas",
             "the path that Skep [requests](../operations/monitoring.md#probes) to see whether the service responds; a published port that it names is probed too"),
@@ -642,7 +570,6 @@ public enum SkepLabel {
             "io.skep.proxy.host",
             List.of(SERVICE),
             USER,
-            0,
             grant("name"),
             "up to 100 DNS names or wildcards, separated by commas or spaces",
             "serves it over [HTTPS](../guides/https.md) at these names; `io.skep.proxy.NAME.KEY` sets a label for"
@@ -651,7 +578,6 @@ public enum SkepLabel {
             "io.skep.proxy.port",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "the container's HTTP port",
             "the proxy connects to it; optional if the service publishes one TCP port"),
@@ -659,7 +585,6 @@ public enum SkepLabel {
             "io.skep.proxy.path",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "a prefix such as `/api`",
             "the service gets only the requests below it"),
@@ -667,7 +592,6 @@ public enum SkepLabel {
             "io.skep.proxy.access",
             List.of(SERVICE),
             USER,
-            0,
             OPERATOR,
             "`lan`, `public`",
             "[which clients are accepted](../guides/https.md#lan-and-public-names)"),
@@ -675,7 +599,6 @@ public enum SkepLabel {
             "io.skep.proxy.options",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "`sticky`, `strip-path`, `hsts`, `http`, `pass-identity`, separated by commas",
             "the [options](../guides/https.md#route-options) of the route"),
@@ -683,7 +606,6 @@ public enum SkepLabel {
             "io.skep.proxy.login",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "`all`, `none`, or up to 100 users, separated by commas",
             "requires a [login](../guides/access-control.md#a-login-in-front-of-apps)"),
@@ -691,7 +613,6 @@ public enum SkepLabel {
             "io.skep.proxy.login-exempt",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "`lan`, `none`",
             "the clients that need no login"),
@@ -699,7 +620,6 @@ public enum SkepLabel {
             "io.skep.proxy.redirect",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "a URL, or a path",
             "[redirects](../guides/https.md#redirect) all requests, or the route's own path"),
@@ -707,7 +627,6 @@ public enum SkepLabel {
             "io.skep.proxy.tls",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "PEM certificates, `public`, `unverified`, `none`",
             "the port [speaks HTTPS](../guides/https.md#backends-that-speak-only-https), and is verified against these"),
@@ -715,7 +634,6 @@ public enum SkepLabel {
             "io.skep.proxy.tls-name",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "a DNS name",
             "the name that the port's certificate must have"),
@@ -723,7 +641,6 @@ public enum SkepLabel {
             "io.skep.proxy.certificate",
             List.of(SECRET),
             USER,
-            0,
             OPERATOR,
             "names, separated by commas",
             "the secret is [your own certificate](../guides/https.md#certificates-for-https) for these names"),
@@ -732,7 +649,6 @@ public enum SkepLabel {
             "io.skep.tls.names",
             List.of(SERVICE),
             USER,
-            6,
             grant("name"),
             "up to 64 DNS names, separated by commas or spaces",
             "its tasks get the [certificates and keys](../guides/https.md#certificates-as-files) of these names"),
@@ -740,7 +656,6 @@ public enum SkepLabel {
             "io.skep.tls.signal",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "`HUP`, `USR1`, `USR2`",
             "sent to its tasks after a renewal of those files"),
@@ -748,7 +663,6 @@ public enum SkepLabel {
             "io.skep.tls.trust",
             List.of(SERVICE),
             USER,
-            6,
             OPERATOR,
             "`true`, `false`",
             "its tasks [trust the private CA](../guides/https.md#calls-between-apps)"),
@@ -758,7 +672,6 @@ public enum SkepLabel {
             "io.skep.registry",
             List.of(NODE),
             USER,
-            0,
             ADMIN,
             "`pull`, `push`",
             "the worker may pull every image of the [cluster registry](../guides/builds.md#registry), or also push"),
@@ -766,7 +679,6 @@ public enum SkepLabel {
             "io.skep.projects",
             List.of(NODE),
             USER,
-            8,
             ADMIN,
             "`quiet`, `watched`, `approved`",
             "whether the node's [projects](../guides/projects.md#approve-a-node) cause alarms, are backed up, and may have HTTPS names"),
@@ -774,23 +686,15 @@ public enum SkepLabel {
             "io.skep.version",
             List.of(ENGINE),
             SKEP,
-            0,
             ADMIN,
             "the Skep version",
             "tells Skep nodes from Docker Engines"),
     WITHOUT_EXECUTOR(
-            "io.skep.without-executor",
-            List.of(ENGINE),
-            SKEP,
-            0,
-            ADMIN,
-            "the reason",
-            "the node cannot run containers"),
+            "io.skep.without-executor", List.of(ENGINE), SKEP, ADMIN, "the reason", "the node cannot run containers"),
     CLUSTER_WITNESS(
             "io.skep.cluster.witness",
             List.of(NODE),
             SKEP,
-            0,
             ADMIN,
             "`true`",
             "the manager has the role `witness` in `cluster.yaml`, and passes the leadership on"),
@@ -798,7 +702,6 @@ public enum SkepLabel {
             "io.skep.cluster.labels",
             List.of(NODE),
             SKEP,
-            0,
             ADMIN,
             "label keys",
             "the labels that came from `cluster.yaml`"),
@@ -806,7 +709,6 @@ public enum SkepLabel {
             "io.skep.cluster.reboot",
             List.of(SWARM),
             SKEP,
-            0,
             ADMIN,
             "JSON",
             "the progress of `skep cluster reboot`; it outlasts an interrupted run"),
@@ -814,7 +716,6 @@ public enum SkepLabel {
             "io.skep.cluster.shutdown",
             List.of(SWARM),
             SKEP,
-            0,
             ADMIN,
             "a phase and nodes",
             "the progress of `skep cluster shutdown`, until the cluster is back"),
@@ -822,7 +723,6 @@ public enum SkepLabel {
             "io.skep.cluster.heartbeat",
             List.of(SWARM),
             SKEP,
-            0,
             ADMIN,
             "nanoseconds",
             "the heartbeat period to restore, while `skep cluster apply` restarts nodes; it outlasts an interrupted"
@@ -831,7 +731,6 @@ public enum SkepLabel {
             "io.skep.cluster.probe",
             List.of(SERVICE, NETWORK),
             SKEP,
-            0,
             OPERATOR,
             "empty",
             "a temporary object of `skep cluster test` or `apply`; their volumes have it too"),
@@ -839,37 +738,25 @@ public enum SkepLabel {
             "io.skep.keep-network-keys-until",
             List.of(SWARM),
             SKEP,
-            0,
             ADMIN,
             "a time",
             "the network keys of an [adopted](../getting-started/migrating-from-swarm.md#undo) swarm are not"
                     + " rotated before it"),
 
     // Builds and deployments
-    BUILD("io.skep.build", List.of(CONTAINER), SKEP, 0, OPERATOR, "the build's ID", "the container runs a build step"),
+    BUILD("io.skep.build", List.of(CONTAINER), SKEP, OPERATOR, "the build's ID", "the container runs a build step"),
     BUILT_FROM(
             "io.skep.built-from",
             List.of(SERVICE),
             SKEP,
-            0,
             OPERATOR,
             "the digests of the build's inputs and of its image",
             "a [followed stack builds](../guides/image-updates.md#build-images) the image again only"
                     + " if the inputs change"),
-    DEPLOY_UNFINISHED(
-            "io.skep.deploy.unfinished",
-            List.of(CONFIG),
-            SKEP,
-            0,
-            OPERATOR,
-            "`true`",
-            "the deployment has neither succeeded nor been rolled back, so the next one extends this rollback"
-                    + " record"),
     FILES_KEEP(
             "io.skep.files.keep",
             List.of(CONFIG),
             SKEP,
-            0,
             OPERATOR,
             "digests",
             "the trees that the managers keep for a rollback"),
@@ -877,7 +764,6 @@ public enum SkepLabel {
             "io.skep.versions.keep",
             List.of(CONFIG),
             SKEP,
-            0,
             OPERATOR,
             "IDs",
             "the old versions of secrets and configs that the managers keep for a rollback"),
@@ -905,27 +791,18 @@ public enum SkepLabel {
     private final String key;
     private final List<LabelTarget> targets;
     private final Origin origin;
-    private final int level;
     private final LabelAccess access;
     final String value;
     final String effect;
 
     SkepLabel(String key, LabelTarget target, String effect) {
-        this(key, List.of(target), Origin.INTERNAL, 0, ADMIN, "", effect);
+        this(key, List.of(target), Origin.INTERNAL, ADMIN, "", effect);
     }
 
-    SkepLabel(
-            String key,
-            List<LabelTarget> targets,
-            Origin origin,
-            int level,
-            LabelAccess access,
-            String value,
-            String effect) {
+    SkepLabel(String key, List<LabelTarget> targets, Origin origin, LabelAccess access, String value, String effect) {
         this.key = key;
         this.targets = targets;
         this.origin = origin;
-        this.level = level;
         this.access = access;
         this.value = value;
         this.effect = effect;
@@ -956,14 +833,6 @@ public enum SkepLabel {
 
     public Origin origin() {
         return origin;
-    }
-
-    /**
-     * Returns the feature level that all managers need before the label is accepted, or 0 if it needs none, or takes
-     * effect only through a label or a command that does.
-     */
-    public int level() {
-        return level;
     }
 
     public LabelAccess access() {

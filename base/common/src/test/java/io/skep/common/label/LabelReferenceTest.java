@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Generates docs/reference/labels.md from the label table, and fails if the committed page differs. */
 class LabelReferenceTest {
     private static final Path PAGE = Path.of("../../docs/reference/labels.md");
-    private static final String HEADER = "| label | on | value | effect | level | access |";
+    private static final String HEADER = "| label | on | value | effect | access |";
 
     @Test
     void committedPageIsUpToDate() throws IOException {
@@ -33,8 +33,7 @@ class LabelReferenceTest {
 
                 ## Labels that you set
 
-                `volume` is a volume of a service. `level` is the [feature level](../operations/upgrade.md#feature-levels) that all managers need before the label is
-                accepted. `access` is what an operator may need under [access control](../guides/access-control.md).
+                `volume` is a volume of a service. `access` is what an operator may need under [access control](../guides/access-control.md).
 
                 %s
 
@@ -89,8 +88,7 @@ class LabelReferenceTest {
             case SCOPE -> "a role on what it refers to";
             case ADMIN -> "administrators only";
         };
-        String level = label.level() == 0 ? "" : Integer.toString(label.level());
-        return List.of("`" + label.key() + "`", targets(label), label.value, label.effect, level, access);
+        return List.of("`" + label.key() + "`", targets(label), label.value, label.effect, access);
     }
 
     private static List<String> internalCells(SkepLabel label) {

@@ -85,7 +85,7 @@ final class AppListCommand extends ApiCommand {
                                         app.health(),
                                         app.services().size(),
                                         app.links())),
-                        api.findOrEmpty(AppRoutes.PROJECTS.at()).stream()
+                        api.call(AppRoutes.PROJECTS.at()).stream()
                                 .map(project -> new Row(
                                         project.reference(),
                                         project.standalone() ? "container" : "project",

@@ -7,7 +7,7 @@ import java.io.PrintWriter;
 import java.util.List;
 
 /**
- * Warns that a change widens access, and asks on a terminal. A script continues, as it did with earlier releases.
+ * Warns that a change widens access, and asks on a terminal. A script continues.
  *
  * @param confirmed whether the command has {@code --yes}
  */

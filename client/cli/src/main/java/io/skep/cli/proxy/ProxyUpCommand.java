@@ -5,7 +5,6 @@ import io.skep.apitypes.proxy.ProxyChange;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.WideningOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.http.ManagerFeatures;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,9 +73,6 @@ final class ProxyUpCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         ProxyChange change = change();
-        for (String feature : change.routingFeatures()) {
-            ManagerFeatures.require(daemon.api(), ProxyChange.ROUTING_LEVEL, feature);
-        }
         daemon.api().call(HttpsProxyRoutes.ENABLE.at().withBody(change));
         daemon.awaitApplied("proxy");
         ProxyStatusCommand.print(terminal.out(), daemon.api().call(HttpsProxyRoutes.STATUS.at()));

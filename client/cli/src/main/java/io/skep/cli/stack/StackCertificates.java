@@ -24,7 +24,7 @@ final class StackCertificates {
     static void awaitOrWarn(ApiClient api, String stack, PrintWriter err) throws InterruptedException {
         try {
             List<String> names = PollLoop.every(POLL_INTERVAL).until(attempt -> {
-                List<ProxyDetails.Route> routes = api.findOrEmpty(HttpsProxyRoutes.STATUS.at()).routes().stream()
+                List<ProxyDetails.Route> routes = api.call(HttpsProxyRoutes.STATUS.at()).routes().stream()
                         .filter(route -> route.service().startsWith(stack + "_"))
                         .toList();
                 return attempt < ATTEMPTS_MAX && !names(routes, "pending").isEmpty()

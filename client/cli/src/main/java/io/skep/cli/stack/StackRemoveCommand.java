@@ -183,7 +183,7 @@ final class StackRemoveCommand implements Callable<Integer>, MayLoseData {
                 volumes.deleted().stream().map(VolumeDetails::name).toList();
         AtomicReference<String> awaited = new AtomicReference<>("");
         var _ = PollLoop.every(OPERATION_POLL_INTERVAL).until(_ -> {
-            String operation = api.findOrEmpty(StatusRoutes.STATUS.at()).operations().stream()
+            String operation = api.call(StatusRoutes.STATUS.at()).operations().stream()
                     .filter(each -> (each.kind() == DataOperation.Kind.BACKUP
                                     || (each.kind() == DataOperation.Kind.RUN && !each.waiting()))
                             && each.data().stream().anyMatch(deleted::contains))

@@ -2,13 +2,11 @@ package io.skep.cli.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -37,9 +35,9 @@ class VolumeTasksTest {
                         if (request.path().equals("/skep/volumes/data")) {
                             return new JsonView(Map.of("Services", List.of("db")));
                         }
-                        if (request.path().equals(ClusterRoutes.FEATURES.at().uri())) {
-                            // Too old for a verdict, which the end-to-end tests cover.
-                            return JsonView.read("{\"Level\": 5}".getBytes(StandardCharsets.UTF_8));
+                        if (request.path().startsWith("/services/")) {
+                            // A job gets no verdict, which the end-to-end tests cover.
+                            return new JsonView(Map.of("JobStatus", Map.of()));
                         }
                         if (statuses.isEmpty()) {
                             throw new IOException("no leader");

@@ -4,8 +4,6 @@ import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.ErrorResponse;
 import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.balance.BalanceRoutes;
-import io.skep.apitypes.cluster.ClusterFeatures;
-import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackDeployment;
@@ -79,18 +77,6 @@ public final class StackApi extends ApiClient {
         } catch (ApiStatusException e) {
             if (isUnsupported(e) || e.status() == 404) {
                 return Map.of();
-            }
-            throw e;
-        }
-    }
-
-    /** Returns what all managers support; level 0 if they are too old to report one. */
-    public ClusterFeatures features() throws IOException {
-        try {
-            return call(ClusterRoutes.FEATURES.at());
-        } catch (ApiStatusException e) {
-            if (isUnsupported(e)) {
-                return new ClusterFeatures(0);
             }
             throw e;
         }

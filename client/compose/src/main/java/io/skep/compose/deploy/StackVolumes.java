@@ -152,7 +152,7 @@ public final class StackVolumes {
     }
 
     private void readMemory() throws IOException {
-        UsedData used = api.findOrEmpty(StackDataRoutes.LIST.at());
+        UsedData used = api.call(StackDataRoutes.LIST.at());
         used.converted()
                 .forEach(path -> otherUsers.put(path.volume(), "it has the data of the host path " + path.hostPath()));
         for (UsedData.Mount mount : used.mounts()) {

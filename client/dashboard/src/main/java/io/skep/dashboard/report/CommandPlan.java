@@ -141,7 +141,6 @@ public sealed interface CommandPlan extends CommandEvent {
      * Returns one volume or host path to a backup.
      *
      * @param hostPath empty for a volume
-     * @param backup null, like an empty node, with Skep 0.4
      * @param services those that restart
      * @param keepsOldData whether the node has data that it replaces
      */

@@ -47,7 +47,6 @@ class LabelRulesTest {
             compose | service | true |
             compose.restart | service | unless-stopped |
             depends-on | service | db | it depends on service db
-            deploy.unfinished | config | true |
             devices | service | /dev/dri | --allow host-device:/dev/dri
             drain-timeout | service | 1m |
             files | volume | x | it mounts shipped files, which requires the operator role for the stack

@@ -346,7 +346,7 @@ public final class StackUpdateEndpoints {
                 canReturn);
     }
 
-    /** The widenings are notes, because clients of earlier releases print those too. */
+    /** The widenings are notes, which every client prints. */
     private static List<String> notes(StackUpdate update) {
         return Stream.concat(
                         update.getWideningsList().stream()

@@ -57,7 +57,6 @@ const ADVICE = {
   no_leader: 'Nothing can change until most managers are back.',
   busy: 'Try again when the other operation has ended.',
   version_conflict: 'Someone else has changed it meanwhile. Try again.',
-  manager_too_old: 'Upgrade Skep on all managers first.',
   invalid_value: 'Correct that field.',
 };
 

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 /**
  * A user, with a role and credentials.
  *
- * <p>The role is stored where it is enforced: in the access rules for certificates, and in each passkey's login. Data
- * of 0.4.0 therefore needs no conversion, and credentials with different roles keep them until one role is set.
+ * <p>The role is stored where it is enforced: in the access rules for certificates, and in each passkey's login.
+ * Credentials with different roles keep them until one role is set.
  *
  * @param roles distinct; several if the credentials differ, and none for a user who has only ever had tokens
  * @param rules the access rules, which apply to all certificates of this name
@@ -100,10 +100,7 @@ public record Person(String name, List<AccessRule> roles, List<AccessRule> rules
         return login.hasPasskey() || DashboardLogins.isValid(login.getInvitation(), now);
     }
 
-    /**
-     * Returns the login without a credential that keeps what belongs to the user; a new one if none is stored. 0.4.0
-     * ignores it, and removes it with its user.
-     */
+    /** Returns the login without a credential that keeps what belongs to the user; a new one if none is stored. */
     public static DashboardLogin record(ClusterState state, String name) {
         String id = RECORD_PREFIX + name;
         return Objects.requireNonNullElseGet(
@@ -131,8 +128,8 @@ public record Person(String name, List<AccessRule> roles, List<AccessRule> rules
     }
 
     /**
-     * Returns the role for a request of 0.4.0's kind that names none. It is that release's viewer, narrowed to the
-     * stacks that the user has, so it is never stronger than such a caller expects.
+     * Returns the role for a request that names none. It is the viewer, narrowed to the stacks that the user has, so it
+     * is never stronger than such a caller expects.
      */
     public AccessRule defaultRole() {
         AccessRule.Builder role = AccessRule.newBuilder().setSubject(name);

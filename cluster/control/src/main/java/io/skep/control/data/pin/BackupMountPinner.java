@@ -105,8 +105,7 @@ public final class BackupMountPinner implements Loop {
             }
         } else if (event.before() instanceof Node before
                 && event.after() instanceof Node after
-                && before.getDescription().getFeatureLevel()
-                        != after.getDescription().getFeatureLevel()) {
+                && NodeCapabilities.isSkep(before) != NodeCapabilities.isSkep(after)) {
             state.tasksOfNode(after.getId()).forEach(this::check);
         }
     }

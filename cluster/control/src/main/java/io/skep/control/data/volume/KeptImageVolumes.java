@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * Carries the kept volumes of an image over to a service's next spec. They are in no Compose file, so the docker CLI
- * and older clients leave them out, and the next task would start without its data.
+ * leaves them out, and the next task would start without its data.
  *
  * <p>Such a volume is an anonymous mount with only the stack's label, or a path in {@link SkepLabel#BACKUP_MOUNTS} that
  * the spec does not mount. It stays until the spec mounts something else there or declares the path disposable.
@@ -134,7 +134,7 @@ public final class KeptImageVolumes {
         targets.stream().filter(target -> !BackupMounts.lists(service, target)).forEach(target -> mount(spec, target));
     }
 
-    /** Release 0.4 recorded no image, but the volume has the label of its mount. */
+    /** An old record has no image, but the volume has the label of its mount. */
     private static boolean isOfImage(ClusterState state, DataRecord data, DataUse use) {
         VolumeRecord volume = state.volumes().get(data.getSource());
         return !use.getImage().isEmpty()

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 
 /**
  * Frees space on one node's disk, a copy at a time: first the data of failed versions, then the oldest copy of any
- * stack. The leader decides, so that it works with older nodes, and no record offers a copy that is gone.
+ * stack. The leader decides, so that no record offers a copy that is gone.
  */
 final class CopySpace {
     private final ClusterState state;

@@ -2,7 +2,6 @@ package io.skep.control.deployment.update;
 
 import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.common.text.ByteSizes;
-import io.skep.common.volume.SpaceShortage;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
@@ -75,10 +74,12 @@ final class CopySpace {
         return true;
     }
 
+    /** The kernel's error has no size, so at least one byte was missing. */
     private static long missingBytes(StackUpdate.NodeWorkOrBuilder work) {
-        return work.getErrorHash() == work.getError().hashCode()
-                ? work.getMissingBytes()
-                : SpaceShortage.missingBytes(work.getError());
+        if (work.getErrorHash() == work.getError().hashCode()) {
+            return work.getMissingBytes();
+        }
+        return work.getError().contains("No space left on device") ? 1 : 0;
     }
 
     private static boolean isWorking(ClusterState state, NodeWork work) {

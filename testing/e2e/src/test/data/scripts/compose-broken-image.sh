@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# skep compose up rolls nothing back, but has copied the data.
+# skep compose up leaves a new image that has started on the data, but has copied that data.
 cat >compose.yaml <<'YAML'
 services:
   web: {image: "app:${TAG:-1}", volumes: ["data:/data"]}

@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  * @param origin where the changes come from, for messages
  * @param key a repeated request with the same key returns the first deployment
  * @param objects the objects that the leader cleans up
- * @param plain whether to update the services without copying their data; they change once their nodes have the new
- *     images
+ * @param plain whether to update the services without stopping the stack; its policy decides on the copy and the
+ *     rollback, and the services change once their nodes have the new images
  * @param detached with {@code Plain}: no client follows it, so a rollback sends a notification
- * @param keepFailed with {@code Plain}: never roll back
+ * @param keepFailed with {@code Plain} and without {@code CopyIfCheap}: never roll back
  * @param keepFailedServices with {@code Plain}: the services whose failure causes no rollback
- * @param copyIfCheap with {@code Plain}: before a new image starts, copy the data that is cheap to copy; implies
- *     {@code KeepFailed}, and gives the stack the policy of {@code skep compose}
+ * @param copyIfCheap with {@code Plain}: deploy as {@code skep compose} does, which pulls first and copies the data
+ *     that is cheap to copy, whatever the policy; the tasks of a new stack start and stop as under Compose
  * @param copyBeforeImage with {@code CopyIfCheap} and no services: only take the copy, because a one-off task is about
  *     to run this image
  * @param source the files to store with it, which needs the operator role for the stack; if omitted, the stack keeps
  *     its files
- * @param followsPolicy with {@code Plain} and without {@code CopyIfCheap}: the stack's policy decides on the copy and
- *     the rollback
+ * @param followsPolicy with {@code Plain} and without {@code CopyIfCheap}: makes a manager of 0.6.0 follow the stack's
+ *     policy too
  */
 public record DeploymentRequest(
         List<Service> services,

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
         name = "up",
         description = {
             "Create, update and start services.",
-            "Keeps each image until a pull or an edit, and rolls nothing back. Without -d, it prints the logs, and Ctrl-C stops the services."
+            "Keeps each image until a pull or an edit. The stack's policy decides whether a failure is rolled back. Without -d, it prints the logs, and Ctrl-C stops the services."
         },
         footer = {"skep compose up -d", "skep compose up --wait --build web"})
 final class ComposeUpCommand extends ComposeVerb {

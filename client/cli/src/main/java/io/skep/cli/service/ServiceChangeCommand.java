@@ -115,7 +115,7 @@ abstract class ServiceChangeCommand extends ApiCommand {
                 new StackDeployer(stacks, output::print)
                         .deploy(
                                 StackPlan.ofService(service, change.apply(service), registryAuth),
-                                new StackDeployer.Submission(StackDeployer.Kind.BY_POLICY),
+                                new StackDeployer.Submission(StackDeployer.Kind.PLAIN),
                                 wait.forDeployment(terminal, output::print));
             } catch (DeployFailedException e) {
                 throw output.explain(e);

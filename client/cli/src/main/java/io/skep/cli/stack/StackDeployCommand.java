@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
         name = "deploy",
         description = {
             "Create or update a stack from Compose files, and wait until it runs.",
-            "Validates first, updates only the objects that changed, and rolls back a failed update if that is safe."
+            "Validates first, updates only the objects that changed, and copies and rolls back by the stack's policy."
         },
         footer = {
             "skep stack deploy",

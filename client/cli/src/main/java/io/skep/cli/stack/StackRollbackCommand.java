@@ -61,7 +61,7 @@ final class StackRollbackCommand implements Callable<Integer>, MayLoseData {
     @Option(
             names = "--data",
             description = "Also return the volumes to how deployment N left them, or without --to, to before the last"
-                    + " safe update or upgrade by skep compose; later writes are kept as old data")
+                    + " safe update or image upgrade; later writes are kept as old data")
     private boolean data;
 
     @Option(

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out one plan for {@code skep compose}, which returns before the leader's verdict and rolls nothing back. */
+/** Carries out one plan for {@code skep compose}, which returns before the leader's verdict. */
 public final class ComposeDeployer {
     private final StackApi api;
     private final StackDeployer deployer;
@@ -31,8 +31,10 @@ public final class ComposeDeployer {
     private final @Nullable Duration timeout;
     private final Consumer<String> progress;
     private final StackDeployer.Waiting waiting;
-    private final Set<String> notes = new HashSet<>();
     private final StartWatch start;
+
+    /** Null until the leader has made the changes of the plan. */
+    private @Nullable DeploymentWatch submitted;
 
     private boolean submitting;
     private boolean hidesDownloads;
@@ -52,11 +54,7 @@ public final class ComposeDeployer {
                 ? StackDeployer.TIMEOUT_MAX
                 : StackDeployer.TIMEOUT_DEFAULT;
         this.waiting = new StackDeployer.Waiting(
-                true,
-                false,
-                timeout != null && timeout.compareTo(verdict) > 0 ? timeout : verdict,
-                clock,
-                this::status);
+                true, true, timeout != null && timeout.compareTo(verdict) > 0 ? timeout : verdict, clock, this::status);
     }
 
     /** Returns the line of progress for something that Docker Compose does otherwise. */
@@ -147,7 +145,7 @@ public final class ComposeDeployer {
             if (update == null) {
                 return Optional.empty();
             }
-            api.withoutConfirmed(update.notes()).stream().filter(notes::add).forEach(progress);
+            watch.reportNotes();
             if (update.finished() || isApplied(update)) {
                 return Optional.of(update);
             }
@@ -164,6 +162,7 @@ public final class ComposeDeployer {
         if (!isApplied(last)) {
             watch.awaitSuccess();
         }
+        submitted = watch;
     }
 
     /** A container that has already failed has started all the same. */
@@ -174,7 +173,7 @@ public final class ComposeDeployer {
 
     /** Waits until the containers have started and their dependencies are met, or until all are healthy. */
     public void await(boolean untilHealthy) throws IOException, InterruptedException {
-        start.await(running(), untilHealthy ? Set.copyOf(running()) : required());
+        start.await(running(), untilHealthy ? Set.copyOf(running()) : required(), this::requireNoRollback);
     }
 
     /** Waits until the containers have started, and meet the conditions of a service that is not in the plan. */
@@ -183,7 +182,14 @@ public final class ComposeDeployer {
         DependencyEntry.of(spec).stream()
                 .filter(DependencyEntry::requiresReadiness)
                 .forEach(entry -> ready.add(entry.service()));
-        start.await(running(), ready);
+        start.await(running(), ready, this::requireNoRollback);
+    }
+
+    /** The previous version that a rollback starts must not count as a success. */
+    private void requireNoRollback() throws IOException, InterruptedException {
+        if (submitted != null && submitted.isRollingBack()) {
+            submitted.awaitSuccess();
+        }
     }
 
     /** Ends the deployment of an interrupted {@link #submit}, so that it starts nothing later. */

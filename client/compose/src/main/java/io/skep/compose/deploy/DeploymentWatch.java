@@ -64,6 +64,8 @@ final class DeploymentWatch {
         }
         if (!waiting.detach() || update.finished()) {
             awaitSuccess();
+        } else if (update.plain()) {
+            reportNotes();
         }
     }
 
@@ -79,7 +81,7 @@ final class DeploymentWatch {
     /** Throws unless the deployment succeeds. */
     StackDeployment awaitSuccess() throws IOException, InterruptedException {
         if (awaitEnd().isIn(Phase.SUCCEEDED) && update.restartError().isEmpty()) {
-            api.withoutConfirmed(update.notes()).forEach(progress);
+            reportNotes();
             if (!update.plain()) {
                 // A plain deployment has listed the state of each service.
                 update.stoppedServices()
@@ -93,14 +95,25 @@ final class DeploymentWatch {
         } else if (failures.isEmpty() || update.isIn(Phase.SUPERSEDED, Phase.ABANDONED)) {
             throw new IOException(new SafeUpdateFailedException(update, List.of()).getMessage());
         }
-        if (isUndone()) {
-            update.notes().forEach(progress);
-        }
+        reportNotes();
         throw new DeployFailedException(
                 "deploy",
                 stack,
                 isUndone() ? failures.stream().map(Failure::undone).toList() : failures,
                 outcome());
+    }
+
+    /** Prints the notes that it has not printed yet, such as what was copied. */
+    void reportNotes() {
+        api.withoutConfirmed(update.notes()).stream().filter(reported::add).forEach(progress);
+    }
+
+    /** Asks whether the leader has begun to undo the deployment. */
+    boolean isRollingBack() throws IOException, InterruptedException {
+        PollLoop.OutageLimit outage = services.outageLimit();
+        return PollLoop.every(ServiceWaiter.POLL_INTERVAL)
+                .until(_ -> outage.attempt(() -> api.call(DeploymentRoutes.INSPECT.at(update.id()))))
+                .isIn(Phase.REVERTING, Phase.RESTARTING, Phase.ROLLED_BACK);
     }
 
     /** Returns whether the deployment has ended with its changes undone. */

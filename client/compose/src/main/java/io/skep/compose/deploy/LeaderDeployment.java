@@ -86,7 +86,7 @@ final class LeaderDeployment {
                 submission.kind() == StackDeployer.Kind.COMPOSE,
                 "",
                 plan.source() == null ? null : plan.source().update(),
-                submission.kind() == StackDeployer.Kind.BY_POLICY);
+                submission.kind() == StackDeployer.Kind.PLAIN);
         return api.call(DeploymentRoutes.START.at(plan.name()).withBody(request));
     }
 

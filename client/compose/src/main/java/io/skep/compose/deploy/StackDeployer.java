@@ -20,7 +20,7 @@ public final class StackDeployer {
      * How to follow a deployment.
      *
      * @param detach whether to return once it is submitted; for a plain deployment, that is after its migrations
-     * @param rollback whether to undo a plain deployment that fails
+     * @param rollback whether the stack's policy may undo a plain deployment that fails
      * @param status gets a line whenever the status of a service changes
      */
     public record Waiting(
@@ -40,16 +40,14 @@ public final class StackDeployer {
         }
     }
 
-    /** The kinds of deployment. All but the last state their copy and rollback themselves. */
+    /** The kinds of deployment. */
     public enum Kind {
-        /** Copies no data, and is rolled back if it fails, unless {@link Waiting#rollback} forbids that. */
+        /** The stack's policy decides on its copy and, unless {@link Waiting#rollback} forbids one, on its rollback. */
         PLAIN,
         /** Stops the stack and copies its data, which a failure restores. */
         SAFE,
-        /** Gives the stack the policy of {@code skep compose}, and follows that. */
-        COMPOSE,
-        /** Follows the policy that the stack has. */
-        BY_POLICY
+        /** A plain one by a verb of {@code skep compose}. */
+        COMPOSE
     }
 
     /**
@@ -82,7 +80,7 @@ public final class StackDeployer {
         try {
             deploy(
                     plan,
-                    new Submission(Kind.BY_POLICY),
+                    new Submission(Kind.PLAIN),
                     new Waiting(true, true, TIMEOUT_DEFAULT, InstantSource.system(), _ -> {}));
         } catch (DeployFailedException e) {
             throw new IOException(e.withCauses(), e);

@@ -38,6 +38,12 @@ public final class StartWatch {
 
     private static final Set<Long> NOT_EXECUTABLE = Set.of(126L, 127L);
 
+    /** Runs after each report, and throws if that no longer describes what is awaited. */
+    @FunctionalInterface
+    interface Guard {
+        void check() throws IOException, InterruptedException;
+    }
+
     private final StackApi api;
     private final String stack;
     private final InstantSource clock;
@@ -76,12 +82,19 @@ public final class StartWatch {
      * @throws DeployFailedException if one does not get that far
      */
     public void await(Collection<String> services, Set<String> healthy) throws IOException, InterruptedException {
+        await(services, healthy, () -> {});
+    }
+
+    void await(Collection<String> services, Set<String> healthy, Guard guard) throws IOException, InterruptedException {
         List<String> open = new ArrayList<>(services);
         PollLoop.OutageLimit outage = waiter.outageLimit();
         POLL.until(_ -> {
             List<ServiceState> states = open.isEmpty()
                     ? List.of()
                     : outage.attempt(() -> waiter.pollAll(open)).orElse(List.of());
+            if (!states.isEmpty()) {
+                guard.check();
+            }
             for (ServiceState state : states) {
                 if (hasLaunched(state)
                         && (healthy.contains(state.name()) ? isHealthy(state) : state.started())

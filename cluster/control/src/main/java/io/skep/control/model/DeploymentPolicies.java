@@ -7,16 +7,18 @@ import io.skep.wire.StartStackUpdate;
 import java.util.List;
 
 /**
- * Says which {@link DeploymentPolicy} applies. A stack has one, which each entry of its history inherits. It decides
- * how tasks start and stop, and the rest of a deployment if the request leaves that open.
+ * Says which {@link DeploymentPolicy} applies. A stack gets one when it is created, and each entry of its history
+ * inherits that. It decides what a plain deployment copies and what its failure does, whichever client submits it.
  */
 public final class DeploymentPolicies {
-    /** As close to Docker Compose as a deployment can be. */
-    private static final DeploymentPolicy COMPOSE = DeploymentPolicy.newBuilder()
-            .setCopiesIfCheap(true)
-            .setKeepsFailed(true)
-            .setPullsFirst(true)
-            .setProceedsWhenReady(true)
+    private static final DeploymentPolicy NEW_STACK =
+            DeploymentPolicy.newBuilder().setCopiesIfCheap(true).build();
+
+    /** The verbs of Compose return once the containers have started, and promise the copy. */
+    private static final DeploymentPolicy COMPOSE_VERB =
+            NEW_STACK.toBuilder().setPullsFirst(true).setProceedsWhenReady(true).build();
+
+    private static final DeploymentPolicy NEW_COMPOSE_STACK = COMPOSE_VERB.toBuilder()
             .setServesEarly(true)
             .setKeepsUserStops(true)
             .build();
@@ -24,7 +26,7 @@ public final class DeploymentPolicies {
     private DeploymentPolicies() {}
 
     /**
-     * Returns a stack's policy. Earlier releases stored none, so their requests decide.
+     * Returns a stack's policy. Entries from before 0.6.0 have none, so their requests decide.
      *
      * @param history oldest first
      */
@@ -32,8 +34,8 @@ public final class DeploymentPolicies {
         for (StackUpdate entry : history.reversed()) {
             if (entry.hasStackPolicy()) {
                 return entry.getStackPolicy();
-            } else if (choosesPolicy(entry)) {
-                return COMPOSE;
+            } else if (entry.getRequest().getCopyIfCheap() && !LiveCopies.isForRun(entry)) {
+                return NEW_COMPOSE_STACK.toBuilder().setKeepsFailed(true).build();
             } else if (entry.getFirst()) {
                 break;
             }
@@ -41,38 +43,41 @@ public final class DeploymentPolicies {
         return DeploymentPolicy.getDefaultInstance();
     }
 
-    /** Returns the policy by which one deployment proceeds. */
+    /** Returns the policy by which one deployment proceeds. A request can add a copy, but not take one away. */
     public static DeploymentPolicy of(StackUpdateOrBuilder update) {
-        return update.getRequest().getFollowsPolicy() ? update.getStackPolicy() : requested(update.getRequest());
-    }
-
-    /** Returns the policy that a request asks for itself. */
-    public static DeploymentPolicy requested(StartStackUpdate request) {
-        return request.getCopyIfCheap() ? COMPOSE : DeploymentPolicy.getDefaultInstance();
+        StartStackUpdate request = update.getRequest();
+        DeploymentPolicy policy =
+                request.getFollowsPolicy() ? update.getStackPolicy() : DeploymentPolicy.getDefaultInstance();
+        return request.getCopyIfCheap()
+                ? policy.toBuilder().mergeFrom(COMPOSE_VERB).build()
+                : policy;
     }
 
     /**
-     * Gives a new entry its stack's policy, and fills in what its request leaves open. A stack that was removed begins
-     * again with the default.
+     * Gives a new entry its stack's policy. A stack that was removed counts as new.
      *
      * @param history the earlier entries, oldest first
      */
-    public static void apply(List<StackUpdate> history, StackUpdate.Builder entry) {
-        boolean isNew = entry.getPreviousCount() == 0 && entry.getUndoes().isEmpty();
-        entry.setStackPolicy(
-                choosesPolicy(entry) ? COMPOSE : isNew ? DeploymentPolicy.getDefaultInstance() : ofStack(history));
-        DeploymentPolicy policy = of(entry);
-        if (policy.getKeepsFailed()) {
-            // Its client returns before the verdict.
-            entry.getRequestBuilder().setKeepFailed(true).setDetached(true);
-        }
-        if (policy.equals(COMPOSE)) {
-            // For a leader of release 0.5.0, which may have to finish it.
-            entry.getRequestBuilder().setCopyIfCheap(true);
+    public static void inherit(List<StackUpdate> history, StackUpdate.Builder entry) {
+        if (entry.getPreviousCount() > 0 || !entry.getUndoes().isEmpty()) {
+            entry.setStackPolicy(ofStack(history));
+        } else {
+            entry.setStackPolicy(entry.getRequest().getCopyIfCheap() ? NEW_COMPOSE_STACK : NEW_STACK);
         }
     }
 
-    private static boolean choosesPolicy(StackUpdateOrBuilder entry) {
-        return entry.getRequest().getCopyIfCheap() && !LiveCopies.isForRun(entry);
+    /**
+     * Subjects a plain deployment to the policy that it has inherited. Safe updates and rollbacks have their own rules.
+     */
+    public static void enforce(StackUpdate.Builder entry) {
+        StartStackUpdate.Builder request = entry.getRequestBuilder();
+        if (!request.getPlain() || !entry.getUndoes().isEmpty()) {
+            return;
+        }
+        // The skep compose of 0.6.0 sends keep_failed although no user has asked for it.
+        boolean asked = request.getKeepFailed() && !request.getCopyIfCheap();
+        // Nobody watches a commit, so its failure must not stay.
+        boolean byPolicy = entry.getStackPolicy().getKeepsFailed() && !request.getAutomatic();
+        request.setFollowsPolicy(true).setKeepFailed(asked || byPolicy);
     }
 }

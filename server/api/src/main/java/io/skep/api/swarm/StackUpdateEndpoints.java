@@ -152,7 +152,6 @@ public final class StackUpdateEndpoints {
                 .setKey(in.key())
                 .setCopyIfCheap(in.copyIfCheap())
                 .setCopyBeforeImage(in.copyBeforeImage())
-                .setFollowsPolicy(in.followsPolicy())
                 .addAllRemoveServices(in.removeServices());
         request.getTimeoutBuilder().setSeconds(in.timeoutSeconds());
         if (in.plain()) {

@@ -93,6 +93,27 @@ class ComposeCopyTest {
         assertThat(exec("broken", "db", "cat /data/rows")).isEqualTo("new");
     }
 
+    @Test
+    void bothCommandsRollBackAFailedSettingAndCopyBeforeANewImage() throws IOException {
+        String[] deploy = {
+            "stack", "deploy", "--resolve-image", "never", "-c", file("either").toString()
+        };
+        write("either", 1, "");
+        compose("either", "up", "--wait").expect();
+        Await.untilPrints(() -> skep("stack", "history", "either"), "succeeded");
+
+        write(
+                "either",
+                1,
+                "entrypoint: [sh, -c, 'echo bad setting; exit 1']\n    deploy: {restart_policy: {delay: 100ms}}");
+        assertThat(compose("either", "up", "--wait").expectFailure())
+                .contains("bad setting", "the stack was rolled back");
+        assertThat(skep(deploy).expectFailure()).contains("bad setting", "the stack was rolled back");
+
+        write("either", 2, "");
+        assertThat(skep(deploy).expect()).contains("Copied ", "--to 1 --data");
+    }
+
     /** The database writes all the time, and the web service saves its state only when it is stopped. */
     private void write(String project, int version, String keys) throws IOException {
         Files.createDirectories(lab.state().resolve(project));

@@ -186,12 +186,13 @@ class ComposeLifecycleTest {
         skep("service update --deploy --publish-rm 80 strict_web").expect();
         assertThat(skep("service ls").expect()).doesNotContain("8099");
 
-        Project lenient = new Project("lenient", services);
-        lenient.compose("up -d").expect();
-        assertThat(skep(breaking + "lenient_web").expectFailure()).doesNotContain("the stack was rolled back");
-        assertThat(skep("stack history lenient --format json").expect()).contains("\"failed\"");
-        assertThat(manager.docker("service", "inspect", "lenient_web").expect()).contains("io.skep.listen-ports");
-        skep("stack rm strict lenient").expect();
+        Project composed = new Project("composed", services);
+        composed.compose("up -d").expect();
+        assertThat(skep(breaking + "composed_web").expectFailure()).contains("the stack was rolled back");
+        assertThat(manager.docker("service", "inspect", "-f", "{{.Spec.Labels}}", "composed_web")
+                        .expect())
+                .doesNotContain("io.skep.listen-ports");
+        skep("stack rm strict composed").expect();
     }
 
     @Test

@@ -11,7 +11,6 @@ import io.skep.store.Transaction;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
-import io.skep.wire.StackUpdate.Phase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -118,7 +117,7 @@ final class CopySpace {
         boolean named = own || !CallerPermissions.access(state).getEnabled();
         String what = !named
                 ? "a copy of another stack"
-                : oldest.getPhase() == Phase.ROLLED_BACK
+                : !KeptCopies.exists(oldest)
                         ? "the data of failed deployment " + oldest.getNumber()
                                 + (own ? "" : " of " + StackUpdates.title(oldest.getStack()))
                         : "the oldest copy, " + KeptCopies.name(oldest)
@@ -158,7 +157,7 @@ final class CopySpace {
                 .forEach(candidates::add);
         candidates.removeIf(update -> KeptCopies.isInUse(state, update));
         // Within a stack the number decides, even if the clock has been set back.
-        candidates.sort(Comparator.comparing((StackUpdate update) -> update.getPhase() != Phase.ROLLED_BACK)
+        candidates.sort(Comparator.comparing(KeptCopies::exists)
                 .thenComparing(update -> copies.getOrDefault(update.getStack(), List.of()).stream()
                         .filter(earlier -> earlier.getNumber() < update.getNumber())
                         .map(KeptCopies::expiry)

@@ -119,7 +119,7 @@ public final class DirectChanges {
                 .getRequestBuilder()
                 .setPlain(true);
         StackSources.inherit(transaction.state(), history, change);
-        DeploymentPolicies.apply(history.entries(), change);
+        DeploymentPolicies.inherit(history.entries(), change);
         StackUpdate entry = summarized(transaction.state(), change.setFirst(change.getPreviousCount() == 0));
         // A deployment has old and new specs. The entry of a larger stack has none to return to.
         int bytesMax = (UpdateRecords.mebibytesMax(before, true) << 20) / 2;

@@ -21,8 +21,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The data that finished deployments keep on nodes: the copy from before one that took effect, and the data of a failed
- * version. What an operator's rollback sets aside has acknowledged writes, so only its owner deletes that.
+ * The data that finished deployments keep on nodes: the copy from before one that took effect or was plain, and the
+ * data of a failed version. What an operator's rollback sets aside has acknowledged writes, so only its owner deletes
+ * that.
  */
 public final class KeptCopies {
     private static final Duration RETENTION = Duration.ofDays(7);
@@ -151,7 +152,7 @@ public final class KeptCopies {
      */
     static void discard(Transaction transaction, StackUpdate update, String end) {
         StackUpdate.Builder next = update.toBuilder();
-        if (update.getPhase() == Phase.ROLLED_BACK) {
+        if (update.getPhase() == Phase.ROLLED_BACK && !exists(update)) {
             List<NodeWork> failed = failedData(transaction.state(), update);
             next.getNodesBuilderList().stream()
                     .filter(work -> failed.contains(work.build()))

@@ -53,10 +53,7 @@ final class PlainPreparation {
     /** Records what works before the first change, and what a failure returns to. */
     static void assess(ClusterState state, Instant now, StackUpdate.Builder update) {
         StackHealth health = health(state, now, update.setSince(ProtoTimes.timestamp(now)));
-        // The specs beside a copy have to be those that wrote its data.
-        if (!DeploymentPolicies.of(update).getCopiesIfCheap()) {
-            new RollbackScope(state, update, health).chooseTarget(now);
-        }
+        new RollbackScope(state, update, health).chooseTarget(now);
         StackUpdates.services(state, update.getStack()).stream()
                 .filter(service -> !health.isUp(service))
                 .map(DisplayFormat::serviceName)

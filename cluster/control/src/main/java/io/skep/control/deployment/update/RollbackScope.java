@@ -3,6 +3,7 @@ package io.skep.control.deployment.update;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.StackUpdatePolicy;
 import io.skep.control.data.mount.MountData;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -44,6 +45,9 @@ final class RollbackScope {
         if (services(update.getServicesList()).noneMatch(this::works)) {
             update.getRequestBuilder().setKeepFailed(true);
         }
+        // The specs beside a copy have to be able to read its data.
+        boolean needsSameData = !update.getRequest().getKeepFailed()
+                || DeploymentPolicies.of(update).getCopiesIfCheap();
         Map<String, Service> previous = UpdateRecords.byName(update.getPreviousList());
         for (StackUpdate earlier :
                 StackUpdates.history(state, update.getStack()).reversed()) {
@@ -53,7 +57,7 @@ final class RollbackScope {
             if (update.getFirst()
                     || !isUnproven(earlier, now)
                     || !mayUndo(earlier)
-                    || (!update.getRequest().getKeepFailed() && new DataExposure(state, earlier).isPossible())) {
+                    || (needsSameData && new DataExposure(state, earlier).isPossible())) {
                 break;
             }
             update.setReplaces(earlier.getReplaces());
@@ -82,7 +86,14 @@ final class RollbackScope {
                         .plus(UNPROVEN_MAX)
                         .isAfter(now)
                 && (earlier.getAppliedCount() < earlier.getServicesCount()
-                        || services(earlier.getAppliedList()).anyMatch(service -> !health.isHealthy(service)));
+                        || services(earlier.getAppliedList()).anyMatch(service -> isBad(earlier, service, now)));
+    }
+
+    /** A version that was replaced while it ran well, but had no verdict yet, is one to return to. */
+    private boolean isBad(StackUpdate earlier, Service service, Instant now) {
+        return earlier.getPhase() == Phase.FAILED
+                ? !health.isHealthy(service)
+                : !health.isUp(service) || BrokenVersions.isFailing(state, now, service);
     }
 
     private boolean works(Service service) {

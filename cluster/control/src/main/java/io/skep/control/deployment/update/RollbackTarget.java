@@ -54,6 +54,9 @@ final class RollbackTarget {
         StackUpdate undone = request.hasTo() ? holder(request.getTo()) : request.getSpecsOnly() ? last() : lastCopy();
         if (undone == null) {
             return false;
+        } else if (undone.getPhase() == Phase.ROLLED_BACK && undone.getPreviousCount() == 0) {
+            // A leader of 0.6.0 drops them when it rolls a deployment back.
+            throw refusal("cannot restore copy " + KeptCopies.name(undone) + ": its specs are not kept" + seeHistory());
         }
         Map<String, Service> target = target(undone);
         Set<String> names = new TreeSet<>(target.keySet());

@@ -113,11 +113,8 @@ public final class StackUpdateCommands {
             }
             update.addServices(spec.getAnnotations().getName());
         }
-        if (DeploymentPolicies.requested(request).getCopiesIfCheap() && !request.getPlain()) {
+        if (request.getCopyIfCheap() && !request.getPlain()) {
             throw invalid("a safe update always copies the data; set Plain, or omit CopyIfCheap");
-        } else if (request.getFollowsPolicy()
-                && (!request.getPlain() || DeploymentPolicies.requested(request).getCopiesIfCheap())) {
-            throw invalid("FollowsPolicy needs Plain, and excludes CopyIfCheap");
         } else if (LiveCopies.isForRun(update)) {
             prepareCopyForRun(state, now, update);
         } else if (update.getServicesCount() == 0
@@ -129,7 +126,7 @@ public final class StackUpdateCommands {
 
     /** It counts as an edit, so that a rollback of specs looks past it. */
     private static void prepareCopyForRun(ClusterState state, Instant now, StackUpdate.Builder update) {
-        if (!DeploymentPolicies.of(update).getCopiesIfCheap()
+        if (!update.getRequest().getCopyIfCheap()
                 || update.getServicesCount() > 0
                 || update.getRequest().getCopyBeforeImage().length() > TEXT_LENGTH_MAX) {
             throw invalid("CopyBeforeImage needs the name of an image, CopyIfCheap, and no services");
@@ -163,7 +160,8 @@ public final class StackUpdateCommands {
             update.getRequestBuilder().setTimeout(ProtoTimes.toProto(TIMEOUT_DEFAULT));
         }
         StackHistory history = new StackHistory(state, update.getStack());
-        DeploymentPolicies.apply(history.entries(), update);
+        DeploymentPolicies.inherit(history.entries(), update);
+        DeploymentPolicies.enforce(update);
         StackUpdate requested = update.build();
         int mebibytesMax = UpdateRecords.mebibytesMax(state, plain);
         if (requested.getSerializedSize() > mebibytesMax << 20) {

@@ -98,7 +98,10 @@ public final class UpdateRecords {
             if (update.getUndoes().isEmpty()) {
                 update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));
             }
-            update.clearPrevious();
+            // A live copy outlasts the rollback, and is restored together with these specs.
+            if (outcome != Phase.ROLLED_BACK || !KeptCopies.exists(update.build())) {
+                update.clearPrevious();
+            }
         }
         StackUpdate stored = transaction.state().stackUpdates().get(update.getId());
         if (update.getKeptServicesCount() > 0 && stored != null) {

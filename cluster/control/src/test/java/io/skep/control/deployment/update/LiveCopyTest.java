@@ -8,13 +8,16 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.node.VolumeOperations;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.JudgedTasks;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeServiceState.Action;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
+import io.skep.wire.DeploymentPolicy;
 import io.skep.wire.Mount;
 import io.skep.wire.NodeRole;
 import io.skep.wire.ReportSessions;
@@ -40,7 +43,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Deployments by skep compose, and late verdicts. Both db and web have a volume. The leader changes in every phase. */
+/**
+ * The copies and policies of plain deployments, and late verdicts. Both db and web have a volume. The leader changes in
+ * every phase.
+ */
 final class LiveCopyTest {
     private static final String BROKEN = "app:broken";
 
@@ -94,30 +100,86 @@ final class LiveCopyTest {
         assertThat(performed).noneMatch(VolumeOperation::hasCheckpoint);
     }
 
-    @Test
-    void anEditFollowsThePolicyOfComposeAfterOtherDeployments() {
-        submit(StartStackUpdate.newBuilder().setPlain(true).addServices(spec("web", "app:2")));
-        reach(Phase.SUCCEEDED);
-        assertThat(update()).matches(update -> !KeptCopies.exists(update));
-
-        submit(byPolicy().addServices(spec("web", BROKEN)));
+    @ParameterizedTest
+    @EnumSource
+    void aNewStackGetsTheCopyAndAFailedImageStaysOnItsData(Entrance entrance) {
+        createAgain(entrance);
+        submit(entrance.request().addServices(spec("web", BROKEN)));
         reach(Phase.FAILED);
 
         assertThat(image()).isEqualTo(BROKEN);
-        assertDataReturnsTo(update().getId(), "app:2");
+        assertDataReturnsTo(update().getId(), "app:1");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aFailureThatChangedNoDataIsRolledBack(Entrance entrance) {
+        DeploymentPolicy policy = policy();
+        submit(entrance.request().addServices(unplaceable("app:1")));
+        pass(45);
+        reach(Phase.ROLLED_BACK);
+
+        assertThat(running("web")).hasSize(1);
+        assertThat(policy()).isEqualTo(policy);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aStackThatKeepsFailuresDoesSoAtEveryEntrance(Entrance entrance) {
+        DeploymentPolicy stored = policy().toBuilder().setKeepsFailed(true).build();
+        store(stored);
+        submit(entrance.request().addServices(unplaceable("app:1")));
+        pass(45);
+        reach(Phase.FAILED);
+
+        assertThat(policy()).isEqualTo(stored);
     }
 
     @Test
-    void aStackThatWasRemovedBeginsWithTheDefaultPolicy() {
-        cluster.remove(service("web").getId());
-        cluster.remove(service("db").getId());
-        submit(StartStackUpdate.newBuilder().setPlain(true).addServices(stateless("app:1")));
+    void anAutomaticDeploymentIsRolledBackWhateverThePolicy() {
+        store(policy().toBuilder().setKeepsFailed(true).build());
+        submit(Entrance.STACK_DEPLOY.request().setAutomatic(true).addServices(unplaceable("app:1")));
+        pass(45);
+        reach(Phase.ROLLED_BACK);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aStackWithoutTheCopyKeepsItsPolicyAndOnlyComposeAddsOne(Entrance entrance) {
+        store(DeploymentPolicy.getDefaultInstance());
+        submit(entrance.request().addServices(spec("web", "app:2")));
         reach(Phase.SUCCEEDED);
 
-        submit(byPolicy().addServices(stateless(BROKEN)));
-        reach(Phase.ROLLED_BACK);
+        assertThat(KeptCopies.exists(update())).isEqualTo(entrance.request().getCopyIfCheap());
+        assertThat(policy()).isEqualTo(DeploymentPolicy.getDefaultInstance());
+    }
 
+    @Test
+    void aStackThatWasRemovedCountsAsNew() {
+        store(DeploymentPolicy.newBuilder().setKeepsFailed(true).build());
+        createAgain(Entrance.STACK_DEPLOY);
+
+        assertThat(policy())
+                .isEqualTo(DeploymentPolicy.newBuilder().setCopiesIfCheap(true).build());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theCopyOutlastsARollbackUntilItIsRestoredOrExpires(boolean restored) {
+        submit(compose().addServices(unplaceable("app:2")));
+        pass(45);
+        reach(Phase.ROLLED_BACK);
+        String id = update().getId();
         assertThat(image()).isEqualTo("app:1");
+
+        if (restored) {
+            assertDataReturnsTo(id, "app:1");
+            assertThat(running("db")).hasSize(1);
+        } else {
+            cluster.advance(Duration.ofDays(8));
+            pass(3);
+            assertThat(performed.getLast().getDiscardCheckpoint()).isEqualTo(id);
+        }
     }
 
     @ParameterizedTest
@@ -326,6 +388,22 @@ final class LiveCopyTest {
         assertThat(update().getPhase()).isEqualTo(Phase.SUPERSEDED);
     }
 
+    private void createAgain(Entrance entrance) {
+        cluster.remove(service("web").getId());
+        cluster.remove(service("db").getId());
+        submit(entrance.request().addServices(spec("db", "db:1")).addServices(spec("web", "app:1")));
+        reach(Phase.SUCCEEDED);
+    }
+
+    private void store(DeploymentPolicy policy) {
+        StackUpdate entry = update().toBuilder().setStackPolicy(policy).build();
+        cluster.change(transaction -> transaction.put(Kind.STACK_UPDATE, entry));
+    }
+
+    private DeploymentPolicy policy() {
+        return DeploymentPolicies.ofStack(StackUpdates.history(cluster.state(), "shop"));
+    }
+
     private void assertDataReturnsTo(String copyId, String image) {
         run(rollBack(true));
         reach(Phase.SUCCEEDED);
@@ -407,13 +485,23 @@ final class LiveCopyTest {
         return StartStackUpdate.newBuilder().setPlain(true).setCopyIfCheap(true);
     }
 
-    private static StartStackUpdate.Builder byPolicy() {
-        return StartStackUpdate.newBuilder().setPlain(true).setFollowsPolicy(true);
+    private enum Entrance {
+        STACK_DEPLOY,
+        COMPOSE,
+        COMPOSE_OF_0_6;
+
+        StartStackUpdate.Builder request() {
+            return StartStackUpdate.newBuilder()
+                    .setPlain(true)
+                    .setCopyIfCheap(this != STACK_DEPLOY)
+                    .setKeepFailed(this == COMPOSE_OF_0_6);
+        }
     }
 
-    private static ServiceSpec.Builder stateless(String image) {
+    /** It fails after 30 seconds under one leader. */
+    private static ServiceSpec.Builder unplaceable(String image) {
         ServiceSpec.Builder spec = spec("web", image);
-        spec.getTaskBuilder().getContainerBuilder().clearMounts();
+        spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.labels.missing == true");
         return spec;
     }
 

@@ -21,6 +21,7 @@ import io.skep.store.Kind;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.CreateSecretRequest;
+import io.skep.wire.DeploymentPolicy;
 import io.skep.wire.FileTarget;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.Mount;
@@ -122,6 +123,11 @@ final class StackHistoryTest {
         cluster.rejectedImages.add(REJECTED);
         run(Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setPolicy(VolumeSettings.Policy.PINNED)));
         finish(safe(db("a", "app:1"), db("b", "app:1")), Phase.SUCCEEDED);
+        // With this policy, only the safe updates take a copy.
+        StackUpdate first = last().toBuilder()
+                .setStackPolicy(DeploymentPolicy.getDefaultInstance())
+                .build();
+        cluster.change(transaction -> transaction.put(Kind.STACK_UPDATE, first));
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.skep.dashboard.report.MayLoseData;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -154,7 +155,7 @@ final class VolumeRestoreCommand implements Callable<Integer>, MayLoseData {
                         name,
                         volume == null ? "" : volume.hostPath(),
                         plan.node(),
-                        plan.backup(),
+                        Objects.requireNonNull(plan.backup()),
                         volume == null ? List.of() : volume.services(),
                         plan.hasCopy()),
                 VolumeRestoreCommand::lines);
@@ -165,10 +166,8 @@ final class VolumeRestoreCommand implements Callable<Integer>, MayLoseData {
         BackupSnapshots.Snapshot backup = plan.backup();
         List<String> lines = new ArrayList<>();
         lines.add(printable("Would restore " + (plan.hostPath().isEmpty() ? "volume " + plan.volume() : plan.hostPath())
-                + (backup == null
-                        ? ""
-                        : " on node " + plan.node() + " from "
-                                + ResponseText.describeSnapshot(backup.snapshot(), backup.time()))
+                + " on node " + plan.node() + " from "
+                + ResponseText.describeSnapshot(backup.snapshot(), backup.time())
                 + "."));
         if (!plan.services().isEmpty()) {
             lines.add("The tasks of " + String.join(", ", plan.services())

@@ -148,7 +148,7 @@ public sealed interface CommandPlan extends CommandEvent {
             String volume,
             String hostPath,
             String node,
-            BackupSnapshots.@Nullable Snapshot backup,
+            BackupSnapshots.Snapshot backup,
             List<String> services,
             boolean keepsOldData)
             implements CommandPlan {

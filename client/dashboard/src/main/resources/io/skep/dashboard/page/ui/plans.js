@@ -97,7 +97,7 @@ const VIEWS = {
     paragraph('An app pauses briefly while its last changes are read, unless its file says otherwise.'),
   ],
   VolumeRestore: ({ Volume, Node, Backup, Services, KeepsOldData }) => [
-    paragraph(`Restores ${dataList([Volume])}${Backup ? ` on ${Node}, from the backup of ${formatDateTime(Backup.Time)}` : ''}.`),
+    paragraph(`Restores ${dataList([Volume])} on ${Node}, from the backup of ${formatDateTime(Backup.Time)}.`),
     Services.length > 0 && paragraph(`The tasks of ${Services.join(', ')} restart on that data.`),
     KeepsOldData && paragraph('The present data is kept as old data, until you delete it.'),
   ],

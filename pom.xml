@@ -45,6 +45,7 @@
     <module>server/image-update</module>
     <module>server/follow</module>
     <module>server/node</module>
+    <module>server/operations</module>
     <module>server/api</module>
     <module>server/daemon</module>
     <module>client/compose</module>
@@ -306,6 +307,11 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>operations</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

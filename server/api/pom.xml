@@ -31,6 +31,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>operations</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>notify</artifactId>
     </dependency>
     <dependency>

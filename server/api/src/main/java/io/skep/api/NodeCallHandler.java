@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.BlockingClientCall;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.skep.api.app.LocalProjectEndpoints;
 import io.skep.api.app.ProjectActionEndpoints;
-import io.skep.api.backend.EngineProvider;
 import io.skep.api.backup.LocalAppBackupEndpoints;
 import io.skep.api.backup.TakeoverEndpoints;
 import io.skep.api.distribution.RegistryReplicationEndpoints;
@@ -15,22 +15,23 @@ import io.skep.api.engine.LocalImageEndpoints;
 import io.skep.api.files.FileTreeNodeEndpoints;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.Reply;
-import io.skep.api.http.Requester;
 import io.skep.api.http.Router;
 import io.skep.api.logs.LocalLogEndpoints;
-import io.skep.api.project.LocalProjectBackups;
 import io.skep.api.remote.NodeCallInput;
 import io.skep.api.remote.PeerBlobEndpoint;
 import io.skep.api.status.DaemonLogEndpoints;
 import io.skep.api.status.LocalUsageEndpoint;
 import io.skep.api.system.SettingProgressEndpoints;
-import io.skep.api.usage.UsageHistory;
 import io.skep.api.usage.UsageHistoryEndpoints;
 import io.skep.api.volume.LocalVolumeEndpoints;
 import io.skep.apitypes.backup.SharedStateCalls;
 import io.skep.engine.Engine;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.node.SwarmNode;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.Requester;
+import io.skep.operations.project.LocalProjectBackups;
+import io.skep.operations.usage.UsageHistory;
 import io.skep.registry.files.FileTreePeers;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallHeader;
@@ -60,7 +61,7 @@ public final class NodeCallHandler {
     public NodeCallHandler(
             @Nullable Engine engine, @Nullable LocalProjectBackups projects, Path dataRoot, UsageHistory usage) {
         if (projects != null) {
-            projects.addTo(forManagers);
+            LocalProjectEndpoints.addToNode(forManagers, projects);
         }
         engineProvider = new EngineProvider(engine);
         Routes.addContainers(forManagers, engineProvider);

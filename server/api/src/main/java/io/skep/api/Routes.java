@@ -1,6 +1,7 @@
 package io.skep.api;
 
 import io.skep.api.app.AppEndpoints;
+import io.skep.api.app.LocalProjectEndpoints;
 import io.skep.api.app.ProjectActionEndpoints;
 import io.skep.api.app.ProjectNameEndpoints;
 import io.skep.api.auth.AccessEndpoints;
@@ -9,10 +10,7 @@ import io.skep.api.auth.AuthorizationFilter;
 import io.skep.api.auth.AuthorizedNode;
 import io.skep.api.auth.EventVisibility;
 import io.skep.api.auth.OwnAccessEndpoints;
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineInfo;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.backup.ManagerBackupCluster;
 import io.skep.api.backup.RepositoryEndpoints;
 import io.skep.api.backup.StateBackupEndpoints;
 import io.skep.api.backup.TakeoverEndpoints;
@@ -38,7 +36,6 @@ import io.skep.api.http.Router;
 import io.skep.api.login.DashboardEndpoints;
 import io.skep.api.login.UserEndpoints;
 import io.skep.api.logs.LogSearchEndpoints;
-import io.skep.api.project.LocalProjectBackups;
 import io.skep.api.proxy.NamePreviewEndpoint;
 import io.skep.api.proxy.ProxyCertificateEndpoints;
 import io.skep.api.proxy.ProxyEndpoints;
@@ -84,7 +81,6 @@ import io.skep.api.usage.UsageHistoryEndpoints;
 import io.skep.api.volume.ClusterVolumeEndpoints;
 import io.skep.api.volume.ProjectNodeEndpoint;
 import io.skep.api.volume.VolumeFileEndpoints;
-import io.skep.api.volume.VolumeSurveyor;
 import io.skep.apitypes.finding.Hint;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.control.access.AuthorizedView;
@@ -94,6 +90,10 @@ import io.skep.control.status.explain.CallerHints;
 import io.skep.control.status.state.AppStates;
 import io.skep.engine.Engine;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.backup.ManagerBackupCluster;
+import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.registry.RegistryPermissions;
 import io.skep.registry.RegistryTable;
 import io.skep.registry.RemoteRegistry;
@@ -326,7 +326,7 @@ public final class Routes {
         new SwarmEndpoints(clusterProvider, node).addTo(router);
         new StateBackupEndpoints(node).addTo(router);
         new TakeoverEndpoints(node).addTo(router);
-        LocalProjectBackups.addLocalTo(router, engineProvider);
+        LocalProjectEndpoints.addLocalTo(router, engineProvider);
         new RepositoryEndpoints(
                         node, engineProvider.engineOrNull(), ResticDirectories.of(engine.dataRoot(), engine.execRoot()))
                 .addTo(router);

@@ -3,9 +3,9 @@ package io.skep.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.skep.api.backend.ObjectLookup;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.Kind;
 import io.skep.wire.LogStream;
 import io.skep.wire.Service;

@@ -1,6 +1,5 @@
 package io.skep.api;
 
-import io.skep.api.usage.UsageHistory;
 import io.skep.common.NodeConditions;
 import io.skep.common.network.NetworkSettings;
 import io.skep.node.NodeCallResponder;
@@ -8,6 +7,7 @@ import io.skep.node.NodeRunner;
 import io.skep.node.NodeSettings;
 import io.skep.node.SwarmNode;
 import io.skep.node.TrustedClock;
+import io.skep.operations.usage.UsageHistory;
 import io.skep.wire.ClusterSpec;
 import io.skep.wire.JoinTokens;
 import io.skep.wire.NodeSpec;

@@ -6,14 +6,7 @@ import io.skep.api.ApiServer;
 import io.skep.api.NodeCallHandler;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.backend.EngineInfo;
-import io.skep.api.backup.FailoverFilesRunner;
-import io.skep.api.backup.ManagerBackupCluster;
-import io.skep.api.project.LocalProjectBackups;
-import io.skep.api.project.LocalProjectCopies;
-import io.skep.api.usage.AvailabilityRunner;
-import io.skep.api.usage.UsageHistory;
-import io.skep.api.usage.UsageSampler;
-import io.skep.api.volume.DataCheckRunner;
+import io.skep.api.json.RecipeJson;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupScheduler;
 import io.skep.certs.tls.BoringSsl;
@@ -55,6 +48,14 @@ import io.skep.node.TrustedClock;
 import io.skep.notify.AcknowledgementRunner;
 import io.skep.notify.NotificationRunner;
 import io.skep.notify.NotificationSender;
+import io.skep.operations.backup.FailoverFilesRunner;
+import io.skep.operations.backup.ManagerBackupCluster;
+import io.skep.operations.project.LocalProjectBackups;
+import io.skep.operations.project.LocalProjectCopies;
+import io.skep.operations.usage.AvailabilityRunner;
+import io.skep.operations.usage.UsageHistory;
+import io.skep.operations.usage.UsageSampler;
+import io.skep.operations.volume.DataCheckRunner;
 import io.skep.proxy.NodeProxy;
 import io.skep.proxy.RequestLog;
 import io.skep.proxy.RouteCounters;
@@ -371,13 +372,14 @@ final class Daemon {
     private NodeSettings nodeSettings(@Nullable Engine engine, TrustedClock clock, UsageHistory usage) {
         Configuration.Swarm swarm = configuration.swarm();
         EngineExecutor tasks = engine == null ? null : createExecutor(engine);
-        LocalProjectBackups projects =
-                engine == null || tasks == null ? null : new LocalProjectBackups(engine, tasks.volumeJobs());
+        LocalProjectBackups projects = engine == null || tasks == null
+                ? null
+                : new LocalProjectBackups(engine, new RecipeJson(), tasks.volumeJobs());
         if (projects != null) {
             projects.resume();
         }
         if (engine != null && tasks != null) {
-            LocalProjectCopies copies = new LocalProjectCopies(engine);
+            LocalProjectCopies copies = new LocalProjectCopies(engine, new RecipeJson());
             tasks.setProjectCopies(copies);
             copies.resume();
         }

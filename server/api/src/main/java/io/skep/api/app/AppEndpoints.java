@@ -1,14 +1,14 @@
 package io.skep.api.app;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
-import io.skep.api.usage.AvailabilityRunner;
 import io.skep.apitypes.app.AppRoutes;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.data.verdict.VerdictCache;
 import io.skep.control.status.state.AppStates;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.usage.AvailabilityRunner;
 import io.skep.store.ClusterState;
 import java.util.function.Supplier;
 

@@ -1,13 +1,8 @@
 package io.skep.api.app;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
-import io.skep.api.project.LocalProjectCopies;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 import io.skep.apitypes.app.AppRoutes;
@@ -17,6 +12,11 @@ import io.skep.control.project.Project;
 import io.skep.engine.project.LocalProject;
 import io.skep.engine.project.ProjectActions;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.project.LocalProjectCopies;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;

@@ -1,7 +1,5 @@
 package io.skep.api.app;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.WideningGuard;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
@@ -18,6 +16,8 @@ import io.skep.control.network.proxy.ProxyLabels;
 import io.skep.control.network.proxy.ProxyResolver;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.DryRun;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.Node;

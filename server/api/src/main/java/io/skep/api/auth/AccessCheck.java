@@ -1,13 +1,13 @@
 package io.skep.api.auth;
 
 import com.google.protobuf.Message;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.TaskContainers;
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.common.label.StackLabels;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Access;

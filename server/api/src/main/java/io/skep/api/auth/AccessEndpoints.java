@@ -1,9 +1,8 @@
 package io.skep.api.auth;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.api.json.RoleJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.access.AccessChange;
 import io.skep.apitypes.access.AccessCheckRequest;
@@ -14,6 +13,7 @@ import io.skep.apitypes.access.AuditEntries;
 import io.skep.apitypes.access.CertificateRevocation;
 import io.skep.apitypes.access.RoleGrant;
 import io.skep.control.access.CallerPermissions;
+import io.skep.operations.ClusterProvider;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;

@@ -1,12 +1,11 @@
 package io.skep.api.auth;
 
 import io.netty.handler.codec.http.QueryStringDecoder;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.TaskContainers;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.access.AccessChange;
 import io.skep.apitypes.access.AccessRoutes;
@@ -34,6 +33,7 @@ import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.common.json.JsonView;
 import io.skep.common.text.ControlCharacters;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ApiCaller;

@@ -1,8 +1,8 @@
 package io.skep.api.auth;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.apitypes.service.ServiceChange;
 import io.skep.apitypes.service.ServiceRoutes;

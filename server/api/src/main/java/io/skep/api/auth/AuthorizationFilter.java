@@ -1,10 +1,8 @@
 package io.skep.api.auth;
 
 import io.skep.api.auth.RoutePermissions.Permission;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.TaskContainers;
 import io.skep.api.engine.ContainerFilters;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
@@ -13,6 +11,7 @@ import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
 import io.skep.api.json.RecordJson;
 import io.skep.api.remote.RemoteContainers;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.container.SpecJsonMask;
@@ -23,6 +22,7 @@ import io.skep.control.access.ImagePolicy;
 import io.skep.engine.record.ExecConfig;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule.Role;

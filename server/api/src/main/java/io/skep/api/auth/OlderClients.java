@@ -2,7 +2,7 @@ package io.skep.api.auth;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.WaitNotices;
 import io.skep.common.SupportedReleases;

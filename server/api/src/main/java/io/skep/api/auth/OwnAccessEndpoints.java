@@ -1,11 +1,11 @@
 package io.skep.api.auth;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
 import io.skep.apitypes.access.AccessRoutes;
 import io.skep.apitypes.access.OwnAccess;
 import io.skep.control.access.CallerPermissions;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;

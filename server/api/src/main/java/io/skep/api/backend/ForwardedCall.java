@@ -2,13 +2,13 @@ package io.skep.api.backend;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseStream;
 import io.skep.api.http.Router;
 import io.skep.api.http.StreamFrames;
+import io.skep.apitypes.ApiException;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallHeader;

@@ -1,8 +1,9 @@
 package io.skep.api.backend;
 
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.status.explain.Explainer;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.Task;

@@ -1,13 +1,14 @@
 package io.skep.api.backend;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.WideningHeader;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.network.exposure.ExposureDiff;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.DryRun;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;

@@ -1,8 +1,4 @@
-/**
- * Access from endpoints to this node, its engine and the cluster, and lookup of objects by name or ID.
- *
- * <p>Start with {@link ClusterProvider}, {@link EngineProvider} and {@link ForwardedCall}.
- */
+/** What endpoints know about this daemon, and the forwarding of requests to other nodes ({@link ForwardedCall}). */
 @NullMarked
 package io.skep.api.backend;
 

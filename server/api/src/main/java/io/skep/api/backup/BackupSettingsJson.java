@@ -1,10 +1,7 @@
 package io.skep.api.backup;
 
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.BackupConfiguration;
-import io.skep.apitypes.backup.RepositoryAccess;
-import io.skep.backup.restic.ResticLocation;
-import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +11,6 @@ final class BackupSettingsJson {
     private static final int DAY_SECONDS = 86_400;
     private static final int INTERVAL_SECONDS_MIN = 10;
     private static final int KEEP_MAX = 10_000;
-    private static final int SSH_FILE_LENGTH_MAX = 64 << 10;
 
     static final BackupSettings DEFAULTS = BackupSettings.newBuilder()
             .setIntervalSeconds(DAY_SECONDS)
@@ -27,30 +23,6 @@ final class BackupSettingsJson {
             .build();
 
     private BackupSettingsJson() {}
-
-    static BackupRepository repository(RepositoryAccess in) {
-        BackupRepository repository = BackupRepository.newBuilder()
-                .setLocation(in.location())
-                .setPassword(in.password())
-                .setS3AccessKeyId(in.s3AccessKeyId())
-                .setS3SecretAccessKey(in.s3SecretAccessKey())
-                .setS3Region(in.s3Region())
-                .setSshPrivateKey(in.sshPrivateKey())
-                .setSshKnownHosts(in.sshKnownHosts())
-                .build();
-        if (Math.max(
-                        repository.getSshPrivateKey().length(),
-                        repository.getSshKnownHosts().length())
-                > SSH_FILE_LENGTH_MAX) {
-            throw new ApiException(400, "the SSH key and the known hosts are limited to 64 KiB each");
-        }
-        try {
-            ResticLocation.validate(repository);
-        } catch (IllegalArgumentException e) {
-            throw new ApiException(400, String.valueOf(e.getMessage()));
-        }
-        return repository;
-    }
 
     /** Applies a request's schedule and retention fields to the settings. */
     static void readPolicy(BackupConfiguration in, BackupSettings.Builder settings) {

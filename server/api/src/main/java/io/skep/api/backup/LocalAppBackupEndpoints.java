@@ -1,15 +1,17 @@
 package io.skep.api.backup;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.AppBackupCalls;
 import io.skep.common.image.UpdatedImages;
 import io.skep.common.volume.OldData;
 import io.skep.image.SpareImages;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.backup.PathRestorer;
+import io.skep.operations.backup.PathSaver;
 import io.skep.wire.SavedPaths;
 import java.io.OutputStream;
 import java.util.Map;

@@ -1,14 +1,10 @@
 package io.skep.api.backup;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.SnapshotJson;
-import io.skep.api.volume.VolumeSurveyor;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 import io.skep.apitypes.backup.AppRestoreReport;
@@ -46,6 +42,15 @@ import io.skep.control.project.Project;
 import io.skep.control.project.ProjectBackups;
 import io.skep.engine.Engine;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.backup.AppRestorer;
+import io.skep.operations.backup.DirectoryRestorer;
+import io.skep.operations.backup.ImageRestorer;
+import io.skep.operations.backup.ManagerBackupCluster;
+import io.skep.operations.backup.RepositoryAccesses;
+import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.store.view.StackFileTree;
@@ -177,7 +182,7 @@ public final class RepositoryEndpoints {
         boolean created = false;
         List<String> warnings = new ArrayList<>();
         if (in.repository() != null) {
-            BackupRepository repository = BackupSettingsJson.repository(in.repository()).toBuilder()
+            BackupRepository repository = RepositoryAccesses.repository(in.repository()).toBuilder()
                     .setReadOnly(Rehearsal.isActive(cluster.localState()))
                     .build();
             RepositorySetup setup = new RepositorySetup(directories);
@@ -348,7 +353,7 @@ public final class RepositoryEndpoints {
     /** Works on any node, because it precedes the restore of a cluster. */
     private Reply fetchState(StateFetchRequest in) throws IOException, InterruptedException {
         byte[] file = new RepositorySetup(directories)
-                .readState(BackupSettingsJson.repository(in.repository()), in.cluster(), at(in.at()));
+                .readState(RepositoryAccesses.repository(in.repository()), in.cluster(), at(in.at()));
         return new Reply.Buffered(200, "application/octet-stream", UnsafeByteOperations.unsafeWrap(file), Map.of());
     }
 

@@ -1,10 +1,9 @@
 package io.skep.api.backup;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.apitypes.backup.StateBackupFiles;
 import io.skep.apitypes.backup.StateBackupRoutes;
@@ -17,6 +16,7 @@ import io.skep.backup.state.RestoredCluster;
 import io.skep.backup.state.ResumedWork;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,10 +1,7 @@
 package io.skep.api.backup;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.backup.SharedStateCalls;
 import io.skep.apitypes.backup.StateSharing;
@@ -14,6 +11,9 @@ import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePublicKey;
 import io.skep.control.model.Nodes;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;

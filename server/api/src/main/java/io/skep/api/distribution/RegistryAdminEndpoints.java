@@ -1,14 +1,14 @@
 package io.skep.api.distribution;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.registry.RegistryChange;
 import io.skep.apitypes.registry.RegistryOverview;
 import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.common.Times;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
 import io.skep.registry.RegistryPeers;
 import io.skep.registry.RegistryTable;
 import io.skep.store.ClusterState;

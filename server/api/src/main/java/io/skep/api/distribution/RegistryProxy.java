@@ -1,10 +1,10 @@
 package io.skep.api.distribution;
 
 import io.skep.api.backend.ForwardedCall;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RemoteRegistry;

@@ -1,10 +1,10 @@
 package io.skep.api.distribution;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.util.Map;
 

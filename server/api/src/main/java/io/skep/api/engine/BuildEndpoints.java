@@ -1,8 +1,6 @@
 package io.skep.api.engine;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.Filters;
@@ -12,6 +10,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.Router.InputMode;
 import io.skep.api.http.TimeParameters;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.stack.DirectoryBuildRequest;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.builder.BuildCacheFilter;
@@ -32,6 +31,7 @@ import io.skep.engine.workspace.BuildWorkspace;
 import io.skep.image.ImageProgress;
 import io.skep.image.oci.OciPlatform;
 import io.skep.image.oci.Reference;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,7 +1,6 @@
 package io.skep.api.engine;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
@@ -10,6 +9,7 @@ import io.skep.api.http.Router;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerFiles;
 import io.skep.engine.container.ContainerFiles.PathStat;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

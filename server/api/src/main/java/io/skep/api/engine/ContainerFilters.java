@@ -1,9 +1,9 @@
 package io.skep.api.engine;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.json.ContainerJson;
+import io.skep.apitypes.ApiException;
 import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.engine.Engine;

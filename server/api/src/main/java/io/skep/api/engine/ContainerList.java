@@ -1,17 +1,17 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ContainerJson;
 import io.skep.api.json.ManifestDescriptorJson;
+import io.skep.apitypes.ApiException;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
+import io.skep.operations.EngineProvider;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;

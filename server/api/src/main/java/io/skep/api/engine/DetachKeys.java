@@ -1,6 +1,6 @@
 package io.skep.api.engine;
 
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

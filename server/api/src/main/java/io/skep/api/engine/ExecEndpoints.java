@@ -1,6 +1,5 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.Call;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.JsonOut;
@@ -13,6 +12,7 @@ import io.skep.engine.container.Container;
 import io.skep.engine.container.Exec;
 import io.skep.engine.record.ExecConfig;
 import io.skep.engine.record.ExecStart;
+import io.skep.operations.EngineProvider;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 

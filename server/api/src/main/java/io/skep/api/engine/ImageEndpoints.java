@@ -1,7 +1,5 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonIn;
@@ -12,6 +10,7 @@ import io.skep.api.http.Router;
 import io.skep.api.http.TimeParameters;
 import io.skep.api.json.ImageInspectJson;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.stack.DeclaredVolumes;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.ApiVersion;
@@ -27,6 +26,7 @@ import io.skep.image.Images;
 import io.skep.image.RemoteImage;
 import io.skep.image.distribution.RegistryCredentials;
 import io.skep.image.oci.OciPlatform;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

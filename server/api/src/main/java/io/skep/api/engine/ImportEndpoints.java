@@ -1,10 +1,9 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.cluster.ImportRoutes;
 import io.skep.common.Times;
@@ -12,6 +11,7 @@ import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.CreateNetwork;
+import io.skep.operations.EngineProvider;
 import java.time.DateTimeException;
 import java.time.Instant;
 

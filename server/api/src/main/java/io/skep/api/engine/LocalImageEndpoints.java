@@ -1,9 +1,8 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.stack.ImageCalls;
 import io.skep.apitypes.stack.NodeImage;
 import io.skep.apitypes.stack.PrunedImages;
@@ -13,6 +12,7 @@ import io.skep.engine.record.ImageInspect;
 import io.skep.engine.record.ImagePruneReport;
 import io.skep.image.ImageFilter;
 import io.skep.image.ImageQueries;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

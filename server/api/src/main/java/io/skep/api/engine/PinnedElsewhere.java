@@ -1,11 +1,11 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.common.text.ShellWords;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.VolumeRecord;
 import java.util.List;

@@ -1,15 +1,15 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.skep.api.engine;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Filters;
+import io.skep.apitypes.ApiException;
 import io.skep.common.container.ProjectMember;
 import io.skep.common.text.ShellWords;
 import io.skep.engine.Engine;

@@ -1,17 +1,17 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.EngineProvider;
 import io.skep.api.backend.HostPlatform;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseStream;
 import io.skep.api.http.Router;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.ApiException;
 import io.skep.common.EngineException;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.ContainerStats;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.time.Duration;
 

@@ -1,18 +1,18 @@
 package io.skep.api.engine;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.ApiException;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.node.SwarmNode;
+import io.skep.operations.EngineProvider;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;

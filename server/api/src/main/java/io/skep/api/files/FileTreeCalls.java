@@ -1,9 +1,9 @@
 package io.skep.api.files;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseOutputStream;
+import io.skep.apitypes.ApiException;
 import io.skep.common.files.ShippedFiles;
 import io.skep.store.view.StackFileTree;
 import java.io.InputStream;

@@ -1,18 +1,18 @@
 package io.skep.api.files;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.Router.InputMode;
 import io.skep.api.http.Router.TypedEndpoint;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.files.FilesOfStack;
 import io.skep.apitypes.files.MissingParts;
 import io.skep.apitypes.files.PartDigests;
 import io.skep.apitypes.files.ShippedFileRoutes;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
 import io.skep.registry.files.FileTreeStore;
 import io.skep.registry.files.ManagerFileTrees;
 import io.skep.store.view.StackFileTree;

@@ -1,6 +1,5 @@
 package io.skep.api.follow;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
 import io.skep.apitypes.DryRunQuery;
@@ -16,6 +15,7 @@ import io.skep.certs.Identifiers;
 import io.skep.control.deployment.follow.FollowedStacks;
 import io.skep.control.model.Lookups;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.json.QueryParameters;
 import io.skep.common.ApiVersion;
 import java.io.InputStream;

@@ -2,6 +2,7 @@ package io.skep.api.http;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.common.json.JsonTree;

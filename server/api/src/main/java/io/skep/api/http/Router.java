@@ -3,6 +3,7 @@ package io.skep.api.http;
 import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.ErrorCode;
 import io.skep.common.ApiVersion;

@@ -1,6 +1,7 @@
 package io.skep.api.http;
 
 import com.google.protobuf.Timestamp;
+import io.skep.apitypes.ApiException;
 import io.skep.common.Times;
 import java.math.BigDecimal;
 import java.time.DateTimeException;

@@ -1,7 +1,7 @@
 package io.skep.api.json;
 
 import com.google.protobuf.ProtocolMessageEnum;
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import java.util.Locale;
 
 /** Converts enum values to and from their API names: lower case, with dashes where Docker uses them. */

@@ -1,11 +1,11 @@
 package io.skep.api.json;
 
-import io.skep.api.backend.TaskNames;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
+import io.skep.apitypes.ApiException;
 import io.skep.common.ApiVersion;
 import io.skep.common.label.SkepLabel;
+import io.skep.operations.TaskNames;
 import io.skep.wire.Driver;
 import io.skep.wire.IPAMConfig;
 import io.skep.wire.IPAMOptions;

@@ -1,6 +1,6 @@
 package io.skep.api.json;
 
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.access.RoleGrant;
 import io.skep.control.access.login.DashboardLogins;
 import io.skep.wire.AccessRule;

@@ -1,9 +1,9 @@
 package io.skep.api.json;
 
 import com.google.protobuf.Duration;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
+import io.skep.apitypes.ApiException;
 import io.skep.common.ApiVersion;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Endpoint;

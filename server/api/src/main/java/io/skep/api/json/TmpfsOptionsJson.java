@@ -1,8 +1,8 @@
 package io.skep.api.json;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
+import io.skep.apitypes.ApiException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.skep.api.login;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.dashboard.AppLoginLink;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.access.login.AppLogins;

@@ -1,7 +1,7 @@
 package io.skep.api.login;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.control.access.login.DashboardLogins;
 import io.skep.control.access.login.DashboardSite;
 import io.skep.manager.ClusterAccess;

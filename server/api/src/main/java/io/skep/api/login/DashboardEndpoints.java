@@ -1,12 +1,11 @@
 package io.skep.api.login;
 
 import com.google.protobuf.Duration;
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.WideningGuard;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Router;
 import io.skep.api.json.RoleJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.dashboard.DashboardRoutes;
 import io.skep.apitypes.dashboard.DashboardSettings;
@@ -23,6 +22,7 @@ import io.skep.control.network.certificate.PrivateRoot;
 import io.skep.control.network.proxy.ProxyCommands;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;

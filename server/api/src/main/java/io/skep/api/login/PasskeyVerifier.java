@@ -3,8 +3,8 @@ package io.skep.api.login;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.dashboard.PasskeyAssertion;
 import io.skep.apitypes.dashboard.PasskeyRegistration;
 import io.skep.common.Digests;

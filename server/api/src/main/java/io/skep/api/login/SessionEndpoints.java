@@ -1,12 +1,11 @@
 package io.skep.api.login;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 import io.skep.apitypes.dashboard.AppLoginLink;
@@ -25,6 +24,7 @@ import io.skep.control.access.login.DashboardSite;
 import io.skep.control.model.CommandException;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.UpdateDashboardLogins;

@@ -1,6 +1,5 @@
 package io.skep.api.login;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.api.json.RoleJson;
 import io.skep.apitypes.None;
@@ -15,6 +14,7 @@ import io.skep.control.access.login.Person;
 import io.skep.control.access.login.UserCredential;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AppToken;
 import io.skep.wire.DashboardLogin;

@@ -1,7 +1,6 @@
 package io.skep.api.logs;
 
-import io.skep.api.backend.ParallelCalls;
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.common.Times;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.proxy.RouteTable;
@@ -9,6 +8,7 @@ import io.skep.engine.log.LogFilter;
 import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ParallelCalls;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;

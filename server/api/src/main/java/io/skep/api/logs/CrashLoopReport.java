@@ -1,7 +1,5 @@
 package io.skep.api.logs;
 
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.backend.ParallelCalls;
 import io.skep.apitypes.log.CrashLoopFailures;
 import io.skep.apitypes.log.LogCalls;
 import io.skep.common.Times;
@@ -15,6 +13,8 @@ import io.skep.engine.record.LogSeries;
 import io.skep.engine.record.TaskRun;
 import io.skep.engine.record.TaskRuns;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ParallelCalls;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.ProjectContainer;

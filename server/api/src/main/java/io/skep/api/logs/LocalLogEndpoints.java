@@ -1,6 +1,5 @@
 package io.skep.api.logs;
 
-import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
@@ -10,6 +9,7 @@ import io.skep.engine.log.TaskLogs;
 import io.skep.engine.record.LogQuery;
 import io.skep.engine.record.LogSeries;
 import io.skep.engine.record.TaskRuns;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.util.Map;
 

@@ -1,10 +1,10 @@
 package io.skep.api.logs;
 
-import io.skep.api.backend.ObjectLookup;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.engine.record.LogSeries;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;

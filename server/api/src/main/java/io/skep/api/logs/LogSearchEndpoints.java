@@ -1,12 +1,10 @@
 package io.skep.api.logs;
 
 import com.google.protobuf.Timestamp;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TimeParameters;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.log.CrashLoopFailures;
 import io.skep.apitypes.log.LogRoutes;
 import io.skep.apitypes.log.LogSearchQuery;
@@ -18,6 +16,8 @@ import io.skep.engine.log.LogFilter;
 import io.skep.engine.record.LogQuery;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;

@@ -1,6 +1,5 @@
 package io.skep.api.logs;
 
-import io.skep.api.backend.NodeRequests;
 import io.skep.apitypes.log.LogCalls;
 import io.skep.common.Times;
 import io.skep.control.model.CommandException;
@@ -9,6 +8,7 @@ import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
+import io.skep.operations.NodeRequests;
 import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;

@@ -1,7 +1,5 @@
 package io.skep.api.proxy;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
@@ -16,6 +14,8 @@ import io.skep.control.network.exposure.NameChange;
 import io.skep.control.network.proxy.ProxyResolver;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.DryRun;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Command;

@@ -1,6 +1,5 @@
 package io.skep.api.proxy;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.apitypes.proxy.AcmeOptions;
 import io.skep.apitypes.proxy.AcmeStatus;
@@ -12,6 +11,7 @@ import io.skep.control.network.certificate.CertificateSources;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.AcmeSettings;
 import io.skep.wire.PrivateCa;

@@ -1,6 +1,5 @@
 package io.skep.api.proxy;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.WideningGuard;
 import io.skep.api.http.Call;
 import io.skep.api.http.Router;
@@ -19,6 +18,7 @@ import io.skep.control.status.explain.ClusterStatus;
 import io.skep.control.status.explain.FindingSubjects;
 import io.skep.control.status.explain.ProxyStatus;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;

@@ -1,7 +1,6 @@
 package io.skep.api.remote;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.builder.buildkit.remote.BuildNodes;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
@@ -10,6 +9,7 @@ import io.skep.image.oci.OciPlatform;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;

@@ -1,11 +1,11 @@
 package io.skep.api.remote;
 
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.engine.ContainerList;
-import io.skep.api.http.ApiException;
+import io.skep.apitypes.ApiException;
 import io.skep.common.container.ComposeNames;
 import io.skep.control.data.mount.UserStopPolicies;
 import io.skep.engine.Engine;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.wire.TaskState;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.skep.api.remote;
 
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ContainerJson;
 import io.skep.api.swarm.ServiceLogEndpoints;
+import io.skep.apitypes.ApiException;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.Task;

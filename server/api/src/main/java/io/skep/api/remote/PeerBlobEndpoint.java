@@ -1,14 +1,14 @@
 package io.skep.api.remote;
 
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.image.PeerBlobProvider;
 import io.skep.image.PeerBlobProvider.Blob;
 import io.skep.image.oci.ContentDescriptor;
+import io.skep.operations.EngineProvider;
 import java.util.Map;
 import java.util.Optional;
 

@@ -1,16 +1,13 @@
 package io.skep.api.remote;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.engine.ContainerFilters;
 import io.skep.api.engine.ContainerList;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ContainerJson;
+import io.skep.apitypes.ApiException;
 import io.skep.common.ApiVersion;
 import io.skep.common.json.JsonTree;
 import io.skep.control.model.NodeCapabilities;
@@ -18,6 +15,9 @@ import io.skep.control.model.Nodes;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.Task;

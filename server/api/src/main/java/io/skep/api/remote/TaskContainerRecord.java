@@ -1,6 +1,5 @@
 package io.skep.api.remote;
 
-import io.skep.api.backend.ObjectLookup;
 import io.skep.common.EngineException;
 import io.skep.control.model.TaskStates;
 import io.skep.engine.record.Config;
@@ -9,6 +8,7 @@ import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.image.oci.Reference;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Task;

@@ -1,8 +1,8 @@
 package io.skep.api.source;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.http.ApiException;
 import io.skep.api.source.VariableUsage.Use;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.common.variables.DotEnvParser.Statement;
 import java.util.ArrayList;

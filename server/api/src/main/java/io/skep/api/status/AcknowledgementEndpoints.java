@@ -1,8 +1,7 @@
 package io.skep.api.status;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.json.JsonEnums;
@@ -17,6 +16,7 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.status.explain.Acknowledgements;
 import io.skep.control.status.explain.FindingSubjects;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.Acknowledgement;
 import java.time.Duration;

@@ -1,11 +1,10 @@
 package io.skep.api.status;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.DryRunQuery;
 import io.skep.apitypes.None;
 import io.skep.apitypes.PutResult;
@@ -22,6 +21,7 @@ import io.skep.linux.HostCertificates;
 import io.skep.manager.ClusterAccess;
 import io.skep.notify.NotificationSender;
 import io.skep.notify.SendResult;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Notification;

@@ -1,9 +1,7 @@
 package io.skep.api.status;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.api.json.ActivityJson;
-import io.skep.api.usage.AvailabilityRunner;
 import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.balance.BalanceRoutes;
 import io.skep.apitypes.finding.Finding;
@@ -37,6 +35,8 @@ import io.skep.manager.ClusterAccess;
 import io.skep.node.ConditionReports;
 import io.skep.node.SwarmNode;
 import io.skep.notify.ClusterFindings;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.usage.AvailabilityRunner;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.view.DisplayFormat;

@@ -1,8 +1,6 @@
 package io.skep.api.status;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.NodeRequests;
 import io.skep.api.http.Router;
 import io.skep.apitypes.usage.UsageCalls;
 import io.skep.apitypes.usage.UsageReport;
@@ -13,6 +11,8 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.project.Project;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.NodeRequests;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;

@@ -1,7 +1,5 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.Router;
 import io.skep.apitypes.balance.BalanceRoutes;
 import io.skep.apitypes.balance.DrainForecast;
@@ -20,6 +18,8 @@ import io.skep.control.service.balance.DrainPreview;
 import io.skep.control.service.balance.DrainPreviewer;
 import io.skep.control.service.balance.RebalancePlan;
 import io.skep.control.service.balance.RebalancePlanner;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;

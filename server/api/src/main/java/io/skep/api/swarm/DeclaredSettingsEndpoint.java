@@ -1,12 +1,12 @@
 package io.skep.api.swarm;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.cluster.DeclaredSettings;
 import io.skep.common.json.JsonView;
 import io.skep.control.model.Lookups;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.yaml.YamlReader;
 import io.skep.yaml.YamlValue;

@@ -1,6 +1,5 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.apitypes.address.AddressRoutes;
 import io.skep.apitypes.address.AddressStatus;
@@ -11,6 +10,7 @@ import io.skep.control.status.explain.FloatingAddressStatus;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.SetFloatingAddress;
 import java.io.IOException;

@@ -1,10 +1,8 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.PutResult;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.json.JsonMismatchException;
@@ -21,6 +19,8 @@ import io.skep.control.deployment.image.ImageUpdatePolicy;
 import io.skep.control.deployment.image.UpdateOutlook;
 import io.skep.control.deployment.image.WatchedService;
 import io.skep.control.model.ProtoTimes;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.CommandResult;

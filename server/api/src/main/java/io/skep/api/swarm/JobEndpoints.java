@@ -1,10 +1,8 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.job.JobDetails;
 import io.skep.apitypes.job.JobDetails.RunState;
 import io.skep.apitypes.job.JobRoutes;
@@ -15,6 +13,8 @@ import io.skep.control.service.job.HandledTimes;
 import io.skep.control.service.job.JobRuns;
 import io.skep.control.service.job.JobSchedule;
 import io.skep.control.service.job.Timetable;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;

@@ -1,9 +1,5 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonIn;
@@ -13,6 +9,7 @@ import io.skep.api.http.Router;
 import io.skep.api.json.NetworkJson;
 import io.skep.api.json.NetworkStatusJson;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.ApiException;
 import io.skep.common.EngineException;
 import io.skep.common.label.LabelTarget;
 import io.skep.control.command.LabelSpelling;
@@ -26,6 +23,9 @@ import io.skep.engine.record.DisconnectNetwork;
 import io.skep.engine.record.NetworkRecord;
 import io.skep.manager.ClusterAccess;
 import io.skep.network.Networks;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.CreateNetworkRequest;

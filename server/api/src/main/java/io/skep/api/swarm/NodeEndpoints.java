@@ -1,7 +1,5 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
@@ -10,6 +8,8 @@ import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
 import io.skep.api.json.NodeJson;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;

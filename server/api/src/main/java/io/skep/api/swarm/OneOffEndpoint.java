@@ -1,22 +1,22 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ActivityTurns;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
 import io.skep.api.json.ServiceJson;
-import io.skep.api.volume.VolumeSurveyor;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.service.OneOffReport;
 import io.skep.apitypes.service.OneOffRequest;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.control.model.CommandException;
 import io.skep.control.service.oneoff.OneOffCommands;
+import io.skep.operations.ActivityTurns;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeOneOffTask;

@@ -1,13 +1,13 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 import io.skep.apitypes.owner.OwnerFileRoutes;
 import io.skep.apitypes.owner.StoredOwnerFiles;
 import io.skep.control.model.Lookups;
+import io.skep.operations.ClusterProvider;
 import java.util.List;
 
 /**

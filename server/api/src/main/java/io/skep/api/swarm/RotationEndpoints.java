@@ -1,12 +1,10 @@
 package io.skep.api.swarm;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.Router;
 import io.skep.api.json.SecretJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.rotation.RotateRequest;
 import io.skep.apitypes.rotation.RotateResponse;
 import io.skep.apitypes.rotation.RotationRoutes;
@@ -17,6 +15,8 @@ import io.skep.common.Times;
 import io.skep.control.service.rotation.DataKind;
 import io.skep.control.service.rotation.DataVersion;
 import io.skep.control.service.rotation.RotationProgress;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.RotateData;

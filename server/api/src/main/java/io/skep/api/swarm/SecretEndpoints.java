@@ -1,9 +1,6 @@
 package io.skep.api.swarm;
 
 import com.google.protobuf.Message;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonIn;
@@ -11,9 +8,12 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.SecretJson;
+import io.skep.apitypes.ApiException;
 import io.skep.common.StackRecords;
 import io.skep.control.service.rotation.DataVersion;
 import io.skep.control.service.rotation.VersionRules;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.Kind;
 import io.skep.wire.Annotations;
 import io.skep.wire.Command;

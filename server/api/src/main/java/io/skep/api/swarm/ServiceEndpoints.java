@@ -1,16 +1,13 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.WideningGuard;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ServiceJson;
-import io.skep.api.volume.VolumeSurveyor;
+import io.skep.apitypes.ApiException;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
@@ -28,6 +25,9 @@ import io.skep.control.network.proxy.ProxyResolver;
 import io.skep.control.status.explain.BackupExclusions;
 import io.skep.control.status.explain.UnservedPorts;
 import io.skep.control.status.explain.WindowsWarnings;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;

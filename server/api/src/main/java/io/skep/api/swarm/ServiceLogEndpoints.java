@@ -1,16 +1,16 @@
 package io.skep.api.swarm;
 
 import com.google.protobuf.Timestamp;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.StreamFrames;
 import io.skep.api.http.TimeParameters;
+import io.skep.apitypes.ApiException;
 import io.skep.common.Times;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.LogAttr;

@@ -1,16 +1,16 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.WideningGuard;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
-import io.skep.api.volume.VolumeSurveyor;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.service.ServiceChange;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.control.service.dependency.ServiceStages;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;

@@ -1,13 +1,8 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.backend.ParallelCalls;
 import io.skep.api.engine.LocalImageEndpoints;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.stack.ImageCalls;
 import io.skep.apitypes.stack.KeptImages;
 import io.skep.apitypes.stack.NodeImage;
@@ -23,6 +18,11 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.ParallelCalls;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;

@@ -1,14 +1,14 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.stack.DeploymentProgress;
 import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.control.deployment.update.StackProgress;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.status.explain.UnservedPorts;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;

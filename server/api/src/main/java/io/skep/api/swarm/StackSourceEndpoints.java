@@ -1,11 +1,10 @@
 package io.skep.api.swarm;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
 import io.skep.api.source.OperatorFiles;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.stack.DeploymentRoutes;
@@ -20,6 +19,7 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.deployment.update.RemovedStackFiles;
 import io.skep.control.deployment.update.StackHistory;
 import io.skep.control.deployment.update.StackSources;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.StackSource;

@@ -1,7 +1,5 @@
 package io.skep.api.swarm;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
@@ -9,11 +7,13 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ClusterJson;
 import io.skep.api.json.NodeJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
 import io.skep.wire.CAConfig;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterSpec;

@@ -1,6 +1,5 @@
 package io.skep.api.system;
 
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.Router;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.ConditionList;
@@ -11,6 +10,7 @@ import io.skep.control.status.explain.ClusterConditions;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ConditionReports;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;

@@ -1,12 +1,12 @@
 package io.skep.api.system;
 
 import io.skep.api.engine.ContainerList;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.json.ContainerJson;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.ApiException;
 import io.skep.common.ApiVersion;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;

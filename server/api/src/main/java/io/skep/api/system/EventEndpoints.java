@@ -1,16 +1,16 @@
 package io.skep.api.system;
 
 import com.google.protobuf.Timestamp;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TimeParameters;
+import io.skep.apitypes.ApiException;
 import io.skep.common.ApiVersion;
 import io.skep.common.Times;
+import io.skep.operations.ClusterProvider;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,6 @@
 package io.skep.api.system;
 
 import com.google.protobuf.Timestamp;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
 import io.skep.api.json.EnumNames;
@@ -9,6 +8,7 @@ import io.skep.common.ApiVersion;
 import io.skep.common.EngineEvent;
 import io.skep.common.Times;
 import io.skep.control.model.Nodes;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.wire.Config;

@@ -1,11 +1,11 @@
 package io.skep.api.system;
 
-import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;

@@ -1,10 +1,7 @@
 package io.skep.api.system;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.backend.TaskNames;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.NetworkCheckReport;
 import io.skep.apitypes.status.NetworkCheckReport.DifferenceCode;
@@ -16,6 +13,9 @@ import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.network.kernel.NetworkDiff.Difference;
 import io.skep.network.overlay.AllocatedAddress;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.TaskNames;
 import io.skep.store.ClusterState;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;

@@ -1,13 +1,10 @@
 package io.skep.api.system;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.backend.ParallelCalls;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.cluster.PendingChange;
 import io.skep.apitypes.cluster.PendingChange.Code;
@@ -25,6 +22,9 @@ import io.skep.node.ClusterSetting;
 import io.skep.node.SettingChecks;
 import io.skep.node.SettingChecks.Progress;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ParallelCalls;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;

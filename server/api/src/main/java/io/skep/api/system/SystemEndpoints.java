@@ -1,7 +1,6 @@
 package io.skep.api.system;
 
 import io.skep.api.backend.EngineInfo;
-import io.skep.api.backend.EngineProvider;
 import io.skep.api.backend.HostPlatform;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
@@ -17,6 +16,7 @@ import io.skep.engine.runtime.CgroupControllers;
 import io.skep.linux.HostMachine;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
+import io.skep.operations.EngineProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
 import io.skep.wire.Peer;

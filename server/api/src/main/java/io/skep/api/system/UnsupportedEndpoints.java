@@ -1,9 +1,9 @@
 package io.skep.api.system;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import java.util.List;
 
 /** Docker endpoints that Skep does not implement. Each returns an error that names it. */

@@ -1,10 +1,8 @@
 package io.skep.api.system;
 
 import com.google.protobuf.Message;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
 import io.skep.apitypes.status.StatusRoutes;
@@ -13,6 +11,8 @@ import io.skep.control.project.Project;
 import io.skep.control.status.explain.Explainer;
 import io.skep.control.status.explain.ProjectExplainer;
 import io.skep.control.status.explain.RouteExplainer;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Node;

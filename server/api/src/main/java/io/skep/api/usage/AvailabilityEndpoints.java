@@ -1,8 +1,7 @@
 package io.skep.api.usage;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.status.CurrentState;
 import io.skep.apitypes.usage.AppAvailability;
@@ -16,6 +15,13 @@ import io.skep.control.status.explain.AppSubjects;
 import io.skep.control.status.explain.ObservedApp;
 import io.skep.control.status.state.AppStates;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.usage.AppTimeline;
+import io.skep.operations.usage.AvailabilityHistory;
+import io.skep.operations.usage.AvailabilityRunner;
+import io.skep.operations.usage.AvailabilitySpans;
+import io.skep.operations.usage.AvailabilitySummary;
+import io.skep.operations.usage.StateSpans;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;

@@ -1,12 +1,12 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.ActivityTurns;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
+import io.skep.api.backend.ForwardedCall;
+import io.skep.api.http.Call;
+import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
-import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.apitypes.ApiException;
+import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.volume.ClusterVolumeList;
 import io.skep.apitypes.volume.RemovedData;
 import io.skep.apitypes.volume.VolumeDetails;
@@ -20,11 +20,23 @@ import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
+import io.skep.manager.ClusterAccess;
+import io.skep.manager.relay.NodeCallStream;
+import io.skep.operations.ActivityTurns;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.NodeVolumes;
+import io.skep.operations.volume.NodeVolumes.Inventory;
+import io.skep.operations.volume.VolumeRemoval;
+import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Command;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.Node;
+import io.skep.wire.NodeAnswer;
+import io.skep.wire.NodeRequest;
 import io.skep.wire.RetiredReplica;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.UpdateVolume;
@@ -77,10 +89,6 @@ public final class ClusterVolumeEndpoints {
         new StackProtectionEndpoints(clusterProvider, surveyor).addTo(router);
         new StackTakeoverEndpoints(clusterProvider).addTo(router);
         new VolumeTransferEndpoints(clusterProvider).addTo(router);
-    }
-
-    static ApiException notFound(String name) {
-        return new ApiException(404, "no such volume: " + name + "; see \"skep volume ls\"");
     }
 
     /** Returns the volume name in a request's path. */
@@ -149,12 +157,12 @@ public final class ClusterVolumeEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         VolumeRecord known = state.volumes().get(name);
         if (known == null && !isAdministrator.getAsBoolean()) {
-            throw notFound(name);
+            throw NodeVolumes.notFound(name);
         }
         VolumeListing listing = listing(state, List.of(name), withSizes);
         // No list has the record of a project's recipe, but it tells where the project is.
         if (!listing.names(true).contains(name) && (known == null || !known.hasProject())) {
-            throw notFound(name);
+            throw NodeVolumes.notFound(name);
         }
         return listing.describe(name);
     }
@@ -271,5 +279,19 @@ public final class ClusterVolumeEndpoints {
                         .distinct()
                         .map(nodeId -> Nodes.name(state, nodeId))
                         .toList());
+    }
+
+    /** Passes a request about a volume's files to a node, and returns its response. */
+    static Reply forward(ClusterAccess cluster, Call call, Node node, RouteCall<?, ?, ?> target, Router.InputMode input)
+            throws InterruptedException {
+        String name = DisplayFormat.name(node);
+        String unreachable = NodeVolumes.unreachable(node);
+        if (unreachable != null) {
+            throw new ApiException(503, unreachable);
+        }
+        String uri = target.uri();
+        NodeCallStream<NodeRequest, NodeAnswer> stream =
+                NodeRequests.open(cluster, node, target.route().method(), uri);
+        return ForwardedCall.forward(uri, input, call, stream, name);
     }
 }

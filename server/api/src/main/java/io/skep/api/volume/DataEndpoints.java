@@ -1,10 +1,7 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.ActivityTurns;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.volume.RemovedData;
 import io.skep.apitypes.volume.StackDataRoutes;
 import io.skep.apitypes.volume.UsedData;
@@ -20,6 +17,10 @@ import io.skep.control.data.volume.RecordedMounts;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.ConvertedBinds;
 import io.skep.control.model.Nodes;
+import io.skep.operations.ActivityTurns;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.VolumeRemoval;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Command;

@@ -1,8 +1,6 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.Reply;
-import io.skep.api.http.Requester;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
@@ -30,6 +28,10 @@ import io.skep.engine.volume.ReplicaData;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSpace;
 import io.skep.linux.DiskSync;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.Requester;
+import io.skep.operations.volume.FormerVersions;
+import io.skep.operations.volume.RequestedPaths;
 import io.skep.wire.BackupRepository;
 import java.io.Closeable;
 import java.io.IOException;
@@ -128,7 +130,7 @@ final class LocalFileEndpoints {
 
     private VolumeFileList list(String name, LocalFileQuery query) throws IOException {
         LiveFiles files = files(name, query);
-        String path = VolumeFileFormat.path(query.path());
+        String path = RequestedPaths.checked(query.path());
         DirectoryPage<String> page = VolumeFileFormat.page(query.after(), query.match(), query.limit());
         VolumeEntry listed = files.describe(path);
         List<VolumeEntry> entries = listed.isDirectory() ? files.list(path, page) : List.of();
@@ -137,7 +139,7 @@ final class LocalFileEndpoints {
 
     private Reply download(String name, LocalFileQuery query) throws IOException {
         LiveFiles files = files(name, query);
-        String path = VolumeFileFormat.path(query.path());
+        String path = RequestedPaths.checked(query.path());
         VolumeEntry entry = files.describe(path);
         return VolumeFileFormat.download(
                 name,
@@ -178,7 +180,7 @@ final class LocalFileEndpoints {
         String name = ClusterVolumeEndpoints.name(call);
         LocalFileQuery query = call.query();
         LiveFiles files = files(name, query);
-        String path = VolumeFileFormat.path(query.path());
+        String path = RequestedPaths.checked(query.path());
         boolean mountPoint = HostMounts.isMounted(files.root());
         Path staging = mountPoint
                 ? directories().pathStaging().resolve(name)

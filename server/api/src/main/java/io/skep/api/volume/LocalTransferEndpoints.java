@@ -1,6 +1,5 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.apitypes.json.QueryParameters;
@@ -27,6 +26,7 @@ import io.skep.engine.volume.VolumeStaging;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
 import io.skep.linux.FileNames;
+import io.skep.operations.EngineProvider;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;

@@ -1,7 +1,7 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.EngineProvider;
+import com.google.protobuf.Message;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.apitypes.None;
@@ -14,8 +14,15 @@ import io.skep.engine.record.Volume;
 import io.skep.engine.volume.DockerEngineVolumes;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
+import io.skep.operations.EngineProvider;
+import io.skep.operations.volume.NewVolumeCheck;
+import io.skep.operations.volume.NodeContents;
+import io.skep.operations.volume.NodePaths;
+import io.skep.operations.volume.NodeVolumes;
+import io.skep.wire.DataContents;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.LocalVolumes;
+import io.skep.wire.VolumeSurvey;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
@@ -35,10 +42,22 @@ public final class LocalVolumeEndpoints {
                 Router.InputMode.WHOLE,
                 call -> list(call.raw().body(), call.query().size()));
         router.add(LocalVolumeCalls.REMOVE, call -> remove(call.path("name")));
-        NodePaths.addToNode(router);
-        NewVolumeCheck.addToNode(router, new DockerEngineVolumes(Path.of("/")));
+        router.add(
+                LocalVolumeCalls.BIND_SOURCES,
+                Router.InputMode.WHOLE,
+                call -> reply(
+                        NodePaths.inspect(VolumeSurvey.parseFrom(call.raw().body()))));
+        DockerEngineVolumes docker = new DockerEngineVolumes(Path.of("/"));
+        router.add(
+                LocalVolumeCalls.IN_DOCKER,
+                call -> NewVolumeCheck.findInDocker(docker, call.bodyFromNode().names()));
         ProjectNodeEndpoint.addToNode(router);
-        NodeContents.addToNode(router, engineProvider);
+        router.add(
+                LocalVolumeCalls.CONTENTS,
+                Router.InputMode.WHOLE,
+                call -> reply(NodeContents.inspect(
+                        DataContents.parseFrom(call.raw().body()),
+                        engineProvider.engine().volumes())));
         VolumeComparisonEndpoints.addToNode(router, engineProvider);
         new LocalTransferEndpoints(engineProvider).addTo(router);
         new LocalFileEndpoints(engineProvider).addTo(router);
@@ -56,7 +75,11 @@ public final class LocalVolumeEndpoints {
                 }
             }
         }
-        return new Reply.Buffered(200, "application/x-protobuf", found.build().toByteString(), Map.of());
+        return reply(found.build());
+    }
+
+    private static Reply reply(Message message) {
+        return new Reply.Buffered(200, "application/x-protobuf", message.toByteString(), Map.of());
     }
 
     private static LocalVolume describe(Volumes volumes, Volume volume, boolean withSize) {

@@ -1,11 +1,8 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.backend.ParallelCalls;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.apitypes.volume.ProjectNode;
@@ -14,6 +11,10 @@ import io.skep.common.HostIdentity;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.volume.RecordedMounts;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ParallelCalls;
+import io.skep.operations.volume.NodeVolumes;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.DataRecord;
 import io.skep.wire.Node;

@@ -1,6 +1,5 @@
 package io.skep.api.volume;
 
-import io.skep.api.volume.NodeContents.PlaceOnNode;
 import io.skep.apitypes.volume.ProtectionDetails;
 import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.ReplicationDetails.Method;
@@ -20,6 +19,7 @@ import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
+import io.skep.operations.volume.NodeContents.PlaceOnNode;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.DataMeasurement;

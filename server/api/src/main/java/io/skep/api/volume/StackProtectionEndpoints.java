@@ -1,12 +1,8 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
-import io.skep.api.volume.NodeContents.PlaceOnNode;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.AppBackupCalls;
 import io.skep.apitypes.volume.ProtectionDetails;
 import io.skep.apitypes.volume.ProtectionRequest;
@@ -22,6 +18,14 @@ import io.skep.control.data.protect.ProtectionScope;
 import io.skep.control.data.protect.ProtectionTrial;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.RandomIds;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.DirectoryConverter;
+import io.skep.operations.volume.NodeContents;
+import io.skep.operations.volume.NodeContents.PlaceOnNode;
+import io.skep.operations.volume.ProtectionSurveyor;
+import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ApproveProject;

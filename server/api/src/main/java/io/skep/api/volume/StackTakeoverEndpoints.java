@@ -1,8 +1,7 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.volume.StackProtectionRoutes;
 import io.skep.apitypes.volume.StackTakeover;
 import io.skep.common.label.StackLabels;
@@ -13,6 +12,7 @@ import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ChangePeriodicCopy;

@@ -1,12 +1,10 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.files.FilesOfStack;
 import io.skep.apitypes.files.ShippedFileCalls;
@@ -21,6 +19,8 @@ import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.shipped.VolumeDifferences;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.EngineProvider;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.VolumeRecord;
@@ -71,8 +71,12 @@ final class VolumeComparisonEndpoints {
         if (owner == null) {
             throw new ApiException(503, "the node of volume " + name + " was removed; see \"skep volume ls\"");
         }
-        return new NodeVolumes(clusterProvider.cluster())
-                .forward(call.raw(), owner, ShippedFileCalls.COMPARE.at(name), Router.InputMode.STREAMED);
+        return ClusterVolumeEndpoints.forward(
+                clusterProvider.cluster(),
+                call.raw(),
+                owner,
+                ShippedFileCalls.COMPARE.at(name),
+                Router.InputMode.STREAMED);
     }
 
     /** An imported volume has no stack of its own. */

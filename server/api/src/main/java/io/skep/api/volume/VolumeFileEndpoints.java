@@ -1,17 +1,13 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ActivityTurns;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
-import io.skep.api.http.Requester;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
 import io.skep.api.json.SnapshotJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 import io.skep.apitypes.RouteCall;
@@ -47,6 +43,14 @@ import io.skep.engine.file.RebasedArchive;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
 import io.skep.node.SwarmNode;
+import io.skep.operations.ActivityTurns;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.Requester;
+import io.skep.operations.volume.BackupFileFinder;
+import io.skep.operations.volume.LeasedNodeCall;
+import io.skep.operations.volume.NodeVolumes;
+import io.skep.operations.volume.RequestedPaths;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -121,7 +125,7 @@ public final class VolumeFileEndpoints {
         CallerPermissions rights = permissions.get();
         VolumeRecord volume = AuthorizedView.of(state, rights).volumes().get(name);
         if (volume == null && !rights.isAdministrator()) {
-            throw ClusterVolumeEndpoints.notFound(name);
+            throw NodeVolumes.notFound(name);
         }
         String denial = volume == null ? null : VolumeFilePolicy.denial(state, rights, volume);
         if (denial != null) {
@@ -207,7 +211,7 @@ public final class VolumeFileEndpoints {
                             .at(onNode(state, name))
                             .withQuery(locate(file, state, name).withPage(query)));
         }
-        String path = VolumeFileFormat.path(file.path());
+        String path = RequestedPaths.checked(file.path());
         DirectoryPage<VolumeEntry> page = VolumeFileFormat.page(query.after(), query.match(), query.limit());
         ResticSnapshot snapshot = snapshot(file, name);
         VolumeEntry listed = finder(state)
@@ -226,7 +230,7 @@ public final class VolumeFileEndpoints {
                     name,
                     LocalVolumeCalls.DOWNLOAD_FILE.at(onNode(state, name)).withQuery(locate(file, state, name)));
         }
-        String path = VolumeFileFormat.path(file.path());
+        String path = RequestedPaths.checked(file.path());
         ResticSnapshot snapshot = snapshot(file, name);
         ResticFiles.Found found = finder(state).find(snapshot, path, _ -> {});
         VolumeEntry entry = found.entry();
@@ -256,7 +260,7 @@ public final class VolumeFileEndpoints {
 
     private RestoredVolumeFile restore(VolumeFileQuery file, ClusterState state, String name)
             throws IOException, InterruptedException {
-        if (VolumeFileFormat.path(file.path()).isEmpty()) {
+        if (RequestedPaths.checked(file.path()).isEmpty()) {
             throw new ApiException(
                     400,
                     "invalid path: expected a file or directory inside the volume; to restore all of it, run \"skep volume restore "
@@ -271,7 +275,7 @@ public final class VolumeFileEndpoints {
         } catch (NodeRequests.RejectedException e) {
             if (e.status() == 404) {
                 // Throws a better error if it is the path that is missing.
-                var _ = finder(state).find(snapshot, VolumeFileFormat.path(file.path()), _ -> {});
+                var _ = finder(state).find(snapshot, RequestedPaths.checked(file.path()), _ -> {});
             }
             throw e;
         }
@@ -329,13 +333,13 @@ public final class VolumeFileEndpoints {
 
     private Reply forward(Call call, ClusterState state, String name, RouteCall<?, ?, ?> target)
             throws InterruptedException {
-        return new NodeVolumes(clusterProvider.cluster())
-                .forward(call, nodeWithData(state, name), target, Router.InputMode.WHOLE);
+        return ClusterVolumeEndpoints.forward(
+                clusterProvider.cluster(), call, nodeWithData(state, name), target, Router.InputMode.WHOLE);
     }
 
     /** The location of the data comes from the volume's record, and never from the client. */
     private static LocalFileQuery locate(VolumeFileQuery file, ClusterState state, String name) {
-        String path = VolumeFileFormat.path(file.path());
+        String path = RequestedPaths.checked(file.path());
         VolumeRecord volume = state.volumes().get(name);
         return volume == null
                 ? LocalFileQuery.of(

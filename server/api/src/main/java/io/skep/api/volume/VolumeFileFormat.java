@@ -1,15 +1,13 @@
 package io.skep.api.volume;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Reply;
 import io.skep.api.json.SnapshotJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.BackupSnapshots;
 import io.skep.apitypes.volume.VolumeFileList;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.files.DirectoryPage;
 import io.skep.common.files.VolumeEntry;
-import io.skep.engine.file.ConfinedRoot;
-import io.skep.linux.FileNames;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.temporal.ChronoUnit;
@@ -19,22 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The parameters and responses that the files of live volumes and of backups have in common. */
 final class VolumeFileFormat {
-    private static final int PATH_BYTES_MAX = 4096;
     private static final int LIMIT_DEFAULT = 1000;
 
     private VolumeFileFormat() {}
-
-    /** Returns a request's path without its leading slash. */
-    static String path(String path) {
-        if (List.of(path.split("/", -1)).contains("..")) {
-            throw new ApiException(
-                    400, "invalid path \"" + path + "\": expected a path from the volume's root, without \"..\"");
-        }
-        if (!StandardCharsets.UTF_8.newEncoder().canEncode(path) || FileNames.encode(path).length > PATH_BYTES_MAX) {
-            throw new ApiException(400, "invalid path: expected at most " + PATH_BYTES_MAX + " bytes of UTF-8");
-        }
-        return ConfinedRoot.clean(path);
-    }
 
     static <T> DirectoryPage<T> page(String after, String match, String limitText) {
         int limit =

@@ -1,7 +1,6 @@
 package io.skep.api.volume;
 
 import io.skep.api.json.ActivityJson;
-import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeDetails.CopyStatus;
 import io.skep.apitypes.volume.VolumeDetails.HoldCode;
@@ -20,6 +19,7 @@ import io.skep.control.data.volume.SetAsideRecords;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
 import io.skep.engine.volume.Volumes;
+import io.skep.operations.volume.NodeVolumes.Inventory;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.CompleteCopy;

@@ -1,10 +1,8 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.volume.MoveDetails;
 import io.skep.apitypes.volume.VolumeMoveRoutes;
 import io.skep.common.Times;
@@ -15,6 +13,9 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.service.scheduler.NodeFit;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.NodeVolumes;
 import io.skep.store.ClusterState;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.VolumeMove;
@@ -82,7 +83,7 @@ final class VolumeMoveEndpoints {
     private static MoveDetails reply(ClusterState state, String name) {
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null) {
-            throw ClusterVolumeEndpoints.notFound(name);
+            throw NodeVolumes.notFound(name);
         } else if (!volume.hasMove()) {
             throw new ApiException(404, "volume " + name + " has never been moved");
         }

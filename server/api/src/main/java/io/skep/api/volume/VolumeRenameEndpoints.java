@@ -1,11 +1,7 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.ActivityTurns;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
-import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.volume.RenameDetails;
 import io.skep.apitypes.volume.SetAsideCopy;
 import io.skep.apitypes.volume.StartedRename;
@@ -20,6 +16,12 @@ import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.Nodes;
 import io.skep.engine.volume.Volumes;
 import io.skep.manager.ClusterAccess;
+import io.skep.operations.ActivityTurns;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.NodeVolumes;
+import io.skep.operations.volume.NodeVolumes.Inventory;
+import io.skep.operations.volume.VolumeRemoval;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
@@ -175,7 +177,7 @@ final class VolumeRenameEndpoints {
                         .map(Inventory::node)
                         .toList();
         if (holders.isEmpty()) {
-            throw ClusterVolumeEndpoints.notFound(name);
+            throw NodeVolumes.notFound(name);
         } else if (holders.size() > 1) {
             throw new ApiException(
                     409,

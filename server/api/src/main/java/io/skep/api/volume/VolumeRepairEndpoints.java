@@ -1,13 +1,14 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.Router;
 import io.skep.apitypes.volume.RepairDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.common.Times;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.NodeVolumes;
 import io.skep.store.ClusterState;
 import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaPair;
@@ -44,7 +45,7 @@ final class VolumeRepairEndpoints {
     private static RepairDetails describe(ClusterState state, String name) {
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null) {
-            throw ClusterVolumeEndpoints.notFound(name);
+            throw NodeVolumes.notFound(name);
         }
         ReplicaPair pair = volume.getReplication().getPair();
         ReplicaHealth health = pair.getPrimaryHealth();

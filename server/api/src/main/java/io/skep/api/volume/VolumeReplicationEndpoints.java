@@ -1,9 +1,8 @@
 package io.skep.api.volume;
 
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
@@ -13,6 +12,8 @@ import io.skep.control.data.protect.ProtectionOptions;
 import io.skep.control.data.replica.ReplicaStatus;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.volume.NodeVolumes;
 import io.skep.store.ClusterState;
 import io.skep.wire.ChangePeriodicCopy;
 import io.skep.wire.PeriodicSettings;
@@ -96,7 +97,7 @@ final class VolumeReplicationEndpoints {
     private static VolumeRecord require(ClusterState state, String name) {
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null) {
-            throw ClusterVolumeEndpoints.notFound(name);
+            throw NodeVolumes.notFound(name);
         }
         return volume;
     }

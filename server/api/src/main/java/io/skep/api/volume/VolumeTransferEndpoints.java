@@ -1,15 +1,11 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.backend.ActivityTurns;
-import io.skep.api.backend.ClusterProvider;
-import io.skep.api.backend.NodeRequests;
-import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
 import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.volume.ImportedVolume;
@@ -28,6 +24,13 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
+import io.skep.operations.ActivityTurns;
+import io.skep.operations.ClusterProvider;
+import io.skep.operations.NodeRequests;
+import io.skep.operations.ObjectLookup;
+import io.skep.operations.volume.LeasedNodeCall;
+import io.skep.operations.volume.NodeVolumes;
+import io.skep.operations.volume.StoppingTasks;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
@@ -200,7 +203,7 @@ final class VolumeTransferEndpoints {
 
     private static Node only(List<Node> holders, String name) {
         if (holders.isEmpty()) {
-            throw ClusterVolumeEndpoints.notFound(name);
+            throw NodeVolumes.notFound(name);
         }
         if (holders.size() > 1) {
             throw new ApiException(
@@ -284,8 +287,8 @@ final class VolumeTransferEndpoints {
         LeasedActivity lease = ActivityTurns.take(cluster, request, "");
         try {
             Plan plan = planner.plan();
-            Reply reply =
-                    new NodeVolumes(cluster).forward(call, plan.node(), plan.target(), Router.InputMode.CONNECTION);
+            Reply reply = ClusterVolumeEndpoints.forward(
+                    cluster, call, plan.node(), plan.target(), Router.InputMode.CONNECTION);
             if (!(reply instanceof Reply.Hijacked(Reply.HijackHandler body))) {
                 lease.close();
                 return reply;

@@ -3,6 +3,7 @@ package io.skep.api.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.ApiException;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
+import io.skep.apitypes.ApiException;
 import io.skep.control.access.login.DashboardSite;
 import io.skep.property.Between;
 import io.skep.property.From;

@@ -1,7 +1,7 @@
 package io.skep.daemon.adopt;
 
-import io.skep.api.http.ApiException;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.ApiException;
 import io.skep.apitypes.cluster.ImportRoutes;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;

@@ -1,6 +1,6 @@
 package io.skep.daemon.metrics;
 
-import io.skep.api.usage.UsageHistory;
+import io.skep.operations.usage.UsageHistory;
 import io.skep.proxy.NodeProxy;
 import io.skep.proxy.RouteCounters;
 import io.skep.wire.ProxyRoute;

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.skep</groupId>
   <artifactId>skep</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <packaging>pom</packaging>
   <name>Skep</name>
   <description>A container-swarm orchestrator for mixed hardware.</description>

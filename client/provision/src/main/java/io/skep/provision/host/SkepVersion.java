@@ -1,5 +1,6 @@
 package io.skep.provision.host;
 
+import io.skep.common.SupportedReleases;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.regex.Matcher;
@@ -12,8 +13,6 @@ import java.util.regex.Pattern;
  * @param build the name of its directory under {@code program}, which is the build time in nanoseconds
  */
 public record SkepVersion(String number, String build) {
-    /** The oldest release that can be in one cluster with this one. */
-    public static final String OLDEST_SUPPORTED = "0.6.0";
 
     private static final Pattern NUMBER = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})(-.*)?");
 
@@ -25,9 +24,9 @@ public record SkepVersion(String number, String build) {
         return order != 0 ? order < 0 : hasBuildTime() && other.hasBuildTime() && build.compareTo(other.build) < 0;
     }
 
-    /** Returns whether this is known to be older than {@link #OLDEST_SUPPORTED}. */
+    /** Returns whether this is known to be older than {@link SupportedReleases#OLDEST}. */
     public boolean isUnsupported() {
-        return isOlderThan(new SkepVersion(OLDEST_SUPPORTED, ""));
+        return SupportedReleases.isTooOld(number);
     }
 
     /** Returns the version for a message, with the build time if nothing else distinguishes it from the other. */

@@ -1,9 +1,9 @@
 package io.skep.provision.plan;
 
+import io.skep.common.SupportedReleases;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.SkepPackage;
-import io.skep.provision.host.SkepVersion;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
@@ -157,7 +157,7 @@ public final class ClusterPlanner {
         String subject = host.host().name() + ": " + file.path() + " has Skep "
                 + file.version().textBeside(installed.version());
         if (file.version().isUnsupported()) {
-            problems.add(subject + ", but this client installs none older than " + SkepVersion.OLDEST_SUPPORTED
+            problems.add(subject + ", but this client installs none older than " + SupportedReleases.OLDEST
                     + "; use a newer package");
         } else if (!options.downgrade()
                 && !installed.interrupted()

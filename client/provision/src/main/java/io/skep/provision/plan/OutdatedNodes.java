@@ -1,5 +1,6 @@
 package io.skep.provision.plan;
 
+import io.skep.common.SupportedReleases;
 import io.skep.provision.host.SkepVersion;
 import java.io.IOException;
 import java.util.Map;
@@ -37,7 +38,7 @@ public final class OutdatedNodes {
                                     + " them to %1$s: run skep cluster apply with the client of that release, or install its"
                                     + " package on each of them. Then run this command again")
                             .formatted(
-                                    SkepVersion.OLDEST_SUPPORTED,
+                                    SupportedReleases.OLDEST,
                                     outdated.entrySet().stream()
                                             .map(node -> node.getKey() + " ("
                                                     + node.getValue().text() + ")")

@@ -109,6 +109,19 @@ class PeriodicCopyTest {
     }
 
     @Test
+    void anAppGetsOneMethod() {
+        manager.skep("volume", "replicate", "--detach", "album_db").expect();
+        assertThat(manager.skep("app", "protect", "album", "-y").expectFailure())
+                .contains("disagree after a failover", "skep volume replicate --undo album_db");
+
+        manager.skep("volume", "replicate", "--undo", "album_db").expect();
+        assertThat(manager.skep("app", "protect", "album", "-y", "--method=sync")
+                        .expect())
+                .containsPattern("album_db +periodic")
+                .containsPattern("album/photos +periodic");
+    }
+
+    @Test
     void theOldWriterHasStoppedBehindAPartitionAndWithoutItsDaemon() {
         protect("--accept-loss=1h");
 

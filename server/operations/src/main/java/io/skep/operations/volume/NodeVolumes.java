@@ -1,7 +1,6 @@
 package io.skep.operations.volume;
 
 import com.google.protobuf.ByteString;
-import io.skep.api.volume.LocalVolumeEndpoints;
 import io.skep.apitypes.ApiException;
 import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.volume.LocalVolumeCalls;
@@ -25,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Lists and removes the volumes of other nodes, through their {@link LocalVolumeEndpoints}. */
+/** Lists and removes the volumes of other nodes, through their {@code LocalVolumeEndpoints}. */
 public final class NodeVolumes {
     private static final Duration LIST_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration SIZE_TIMEOUT = Duration.ofSeconds(30);

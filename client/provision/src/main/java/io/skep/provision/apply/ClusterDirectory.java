@@ -114,7 +114,7 @@ public record ClusterDirectory(Path path) {
         return file;
     }
 
-    /** Returns the newest file of {@link #backUp} that {@code skep backup restore} reads, or null. */
+    /** Returns the newest file of {@link #backUp} that {@code skep recover} reads, or null. */
     @Nullable
     Path latestBackup() throws IOException {
         if (!Files.isDirectory(path.resolve("backups"))) {

@@ -352,7 +352,7 @@ class BackupRestoreTest {
     @Order(7)
     void theManualRestoresEverythingAfterTheLossOfAllNodes() throws IOException {
         // One manager will replace both nodes, and get their labels.
-        second.docker("node", "update", "--label-rm=database", "self").expect();
+        second.docker("node", "update", "--label-rm=database", second.name()).expect();
         second.docker("service", "update", "--quiet", "--constraint-rm=node.role==worker", "web")
                 .expect();
         List<String> rows = database.rows(database.awaitWrite(second));

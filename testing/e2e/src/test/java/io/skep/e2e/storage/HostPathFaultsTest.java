@@ -174,8 +174,10 @@ class HostPathFaultsTest {
         manager.skep("backup", "create", file, passphrase).expect();
         manager.docker("swarm", "leave", "--force").expect();
 
-        manager.skep(
+        // The stack late has files on the worker.
+        String failure = manager.skep(
                         "recover",
+                        "--timeout=10s",
                         "--yes",
                         "--existing=keep",
                         "--backup-file=" + file,
@@ -183,7 +185,8 @@ class HostPathFaultsTest {
                         "--advertise-addr",
                         manager.address(),
                         "--wait-for-workers=0")
-                .expect();
+                .expectFailure();
+        assertThat(failure).contains("late: ", "not all of its apps answer");
 
         assertThat(inTask("kept_app", "cat /data/rows")).isEqualTo("row");
         assertThat(inTask("disk_app", "cat /data/films/list")).isEqualTo("film");

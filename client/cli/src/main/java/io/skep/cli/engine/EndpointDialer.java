@@ -27,6 +27,14 @@ final class EndpointDialer {
     private final ClientPrograms programs;
     private final Duration timeout;
 
+    enum Ping {
+        NEVER,
+        /** Without a timeout, because a daemon behind its systemd socket may still be starting. */
+        FOR_VERSION,
+        /** Detects a hung daemon, for which the kernel still accepts connections. */
+        FOR_FAILOVER
+    }
+
     static final class OlderDaemonException extends IOException {
         OlderDaemonException(String message) {
             super(message);
@@ -41,22 +49,22 @@ final class EndpointDialer {
     /**
      * Connects, and pings the daemon over TLS and ssh, where a failed login shows only at the first read.
      *
-     * @param alwaysPing detects a hung daemon, for which the kernel still accepts connections, and one that is too old
+     * @param ping when to ping over a plain socket
      */
-    EngineConnection dial(DaemonAddress address, DaemonEndpoint endpoint, boolean alwaysPing) throws IOException {
+    EngineConnection dial(DaemonAddress address, DaemonEndpoint endpoint, Ping ping) throws IOException {
         EngineConnection connection = open(address, endpoint);
         boolean process = connection instanceof DialStdioConnection;
-        if (!alwaysPing && !process && endpoint.tls() == null) {
+        boolean plain = !process && endpoint.tls() == null;
+        if (plain && ping == Ping.NEVER) {
             return connection;
         }
         boolean reusable = false;
         try {
-            reusable = connection.within(process ? timeout.multipliedBy(LOGIN_TIMEOUT_FACTOR) : timeout, () -> {
-                ApiExchange ping = ApiExchange.send(connection, "GET", "/_ping", "", new byte[0]);
-                var _ = ping.readBody(PING_BYTES_MAX);
-                requireSupported(ping, endpoint);
-                return ping.isReusable();
-            });
+            reusable = plain && ping == Ping.FOR_VERSION
+                    ? ping(connection, endpoint)
+                    : connection.within(
+                            process ? timeout.multipliedBy(LOGIN_TIMEOUT_FACTOR) : timeout,
+                            () -> ping(connection, endpoint));
         } finally {
             if (!reusable) {
                 connection.close();
@@ -65,12 +73,16 @@ final class EndpointDialer {
         return reusable ? connection : open(address, endpoint);
     }
 
-    /** Skep names its own version where Docker Engine does. */
-    private static void requireSupported(ApiExchange ping, DaemonEndpoint endpoint) throws OlderDaemonException {
+    /** Returns whether the connection can be used again. */
+    private static boolean ping(EngineConnection connection, DaemonEndpoint endpoint) throws IOException {
+        ApiExchange ping = ApiExchange.send(connection, "GET", "/_ping", "", new byte[0]);
+        var _ = ping.readBody(PING_BYTES_MAX);
+        // Skep names its own version where Docker Engine does.
         if (SupportedReleases.isTooOld(ping.head().headers().get("Server", "").replace("Docker/", ""))) {
             throw new OlderDaemonException(SupportedReleases.refusal("the daemon at " + endpoint.host())
                     + ", with the client of that version");
         }
+        return ping.isReusable();
     }
 
     private EngineConnection open(DaemonAddress address, DaemonEndpoint endpoint) throws IOException {

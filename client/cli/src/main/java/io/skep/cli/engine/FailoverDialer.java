@@ -1,5 +1,6 @@
 package io.skep.cli.engine;
 
+import io.skep.cli.engine.EndpointDialer.Ping;
 import io.skep.http.ApiExchange.UnreachableException;
 import io.skep.http.EngineConnection;
 import java.io.IOException;
@@ -39,7 +40,8 @@ final class FailoverDialer implements EngineConnection.Dialer {
         for (DaemonEndpoint endpoint : candidates) {
             DaemonAddress address = DaemonAddress.parse(endpoint.host());
             try {
-                EngineConnection connection = dialer.dial(address, endpoint, several || !hasResponded);
+                EngineConnection connection = dialer.dial(
+                        address, endpoint, several ? Ping.FOR_FAILOVER : hasResponded ? Ping.NEVER : Ping.FOR_VERSION);
                 hasResponded = true;
                 if (!failures.isEmpty()) {
                     prefer(endpoint, failures.getFirst());

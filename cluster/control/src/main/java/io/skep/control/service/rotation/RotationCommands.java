@@ -49,16 +49,6 @@ public final class RotationCommands {
         return named == null ? null : named.current(state);
     }
 
-    /** Returns whether a request would replace the current version. */
-    public static boolean changesVersion(ClusterState state, RotateData given) {
-        DataVersion current = current(state, given);
-        if (current == null || given.getDryRun()) {
-            return false;
-        }
-        RotateData request = withContent(state, current, given);
-        return !hasContent(current, request, templating(current, request));
-    }
-
     public CommandResult rotate(Transaction transaction, Instant now, RotateData given) {
         ClusterState state = transaction.state();
         DataVersion current = current(state, given);

@@ -41,7 +41,7 @@ final class SafeUpdateSimulation {
     /** Such a version runs, but never listens. */
     static final String SILENT = "-silent";
 
-    /** Separates an image's schema from the number of a deployment without a copy, which need not migrate. */
+    /** Separates an image's schema from the number of a plain or rolling deployment, which need not migrate. */
     static final String SAME_SCHEMA = "_";
 
     private static final int UPDATES = 11;
@@ -61,7 +61,7 @@ final class SafeUpdateSimulation {
 
     private final SteppedLeader leader;
 
-    /** Whether the present version migrates both volumes without a copy, so that no earlier image may start. */
+    /** Whether the present version migrates both volumes outside a safe update, so that no earlier image may start. */
     private boolean irreversible;
 
     SafeUpdateSimulation(ViolationRecorder verdict, Random random) {
@@ -109,13 +109,13 @@ final class SafeUpdateSimulation {
         }
     }
 
-    private static boolean lacksCopy(int version) {
+    private static boolean restoresNoData(int version) {
         return PLAIN.contains(version) || version == ROLLING;
     }
 
     private void start(int version, boolean broken) {
         boolean plain = PLAIN.contains(version);
-        String image = lacksCopy(version)
+        String image = restoresNoData(version)
                 ? (irreversible ? "app:" + version : schema(images().getFirst()))
                         + SAME_SCHEMA
                         + leader.state().version()
@@ -149,11 +149,13 @@ final class SafeUpdateSimulation {
                                 > 0);
     }
 
-    /** Without its data, an owner can return only to a version that has the present schema. */
+    /** Without all its data, an owner can return only to a version that has the present schema. */
     private void rollBack(StackHistory history, boolean data) {
         List<Long> targets = deployed.keySet().stream()
                 .filter(number -> data
-                        ? history.copyOf(number).isPresent()
+                        ? history.copyOf(number)
+                                .filter(copy -> copy.getUncopiedCount() == 0)
+                                .isPresent()
                         : history.specsOf(number).isPresent()
                                 && schema(imagesOf(number).getFirst()).equals(schema(images().getFirst())))
                 .toList();
@@ -222,7 +224,7 @@ final class SafeUpdateSimulation {
     private void recover(int version) {
         for (int turn = 0; turn < RECOVERY_TURNS; turn++) {
             turn(false);
-            if (lacksCopy(version)
+            if (restoresNoData(version)
                     && !StackUpdates.isActive(leader.state(), STACK)
                     && Stream.of(BROKEN, SILENT).anyMatch(images().getLast()::endsWith)) {
                 // The failed version has stayed, so its owner deploys a fix.

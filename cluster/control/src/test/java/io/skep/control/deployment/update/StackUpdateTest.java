@@ -364,7 +364,7 @@ final class StackUpdateTest {
         cluster.node(
                 "a", node -> node.getDescriptionBuilder().clearFeatureLevel().clearEngine());
         assertThat(cluster.rejection(start(web("app:2"))))
-                .contains("volume shop_data is on node host-a, which runs Docker Engine ");
+                .contains("volume shop_data is on node host-a, which runs Docker Engine;");
     }
 
     @Test

@@ -43,7 +43,7 @@ class UsersUpgradeTest {
                 Browser ben = PasskeyLogin.browser(cluster, manager.address())) {
             PasskeyLogin.accept(owner, PasskeyLogin.invite(manager, "zoe", "--role=admin"), "as dashboard:zoe");
             PasskeyLogin.accept(ben, PasskeyLogin.invite(manager, "ben"), "as dashboard:ben (viewer)");
-            skep("dashboard invite carla --role=guest").expect();
+            skep("user invite carla --role=guest").expect();
             String file = """
                     {"User": "ben", "Role": "operator", "Stacks": ["blog"], "Fingerprint": "%s"}""".formatted("a".repeat(64));
             assertThat(manager.api()
@@ -92,7 +92,7 @@ class UsersUpgradeTest {
     private void newCredentialsInherit() {
         assertThat(skep("user ls").err()).contains("credentials of ben have different roles");
         assertThat(skep("user invite ben").expectFailure()).contains("skep user role ben");
-        assertThat(skep("dashboard invite carla").expect()).contains("carla as guest");
+        assertThat(skep("user invite carla").expect()).contains("carla as guest");
         assertThat(skep("user invite dora").expect()).contains("dora as guest");
         assertThat(skep("user invite zoe").expect()).contains("zoe as admin");
     }

@@ -102,10 +102,11 @@ class ComposeCopyTest {
         compose("either", "up", "--wait").expect();
         Await.untilPrints(() -> skep("stack", "history", "either"), "succeeded");
 
+        // As with Compose, a container without a health check would pass --wait in the moment before it exits.
         write(
                 "either",
                 1,
-                "entrypoint: [sh, -c, 'echo bad setting; exit 1']\n    deploy: {restart_policy: {delay: 100ms}}");
+                "entrypoint: [sh, -c, 'echo bad setting; exit 1']\n    healthcheck: {test: 'false', interval: 1s}\n    deploy: {restart_policy: {delay: 100ms}}");
         assertThat(compose("either", "up", "--wait").expectFailure())
                 .contains("bad setting", "the stack was rolled back");
         assertThat(skep(deploy).expectFailure()).contains("bad setting", "the stack was rolled back");

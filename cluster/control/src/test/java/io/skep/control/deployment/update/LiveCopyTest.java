@@ -485,7 +485,7 @@ final class LiveCopyTest {
         return StartStackUpdate.newBuilder().setPlain(true).setCopyIfCheap(true);
     }
 
-    private enum Entrance {
+    enum Entrance {
         STACK_DEPLOY,
         COMPOSE,
         COMPOSE_OF_0_6;

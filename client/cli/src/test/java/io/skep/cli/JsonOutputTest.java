@@ -48,7 +48,6 @@ class JsonOutputTest {
                     "node preview-drain oak",
                     "node preview-loss",
                     "node rebalance --dry-run",
-                    "rebalance --dry-run",
                     "registry ls",
                     "secret versions a",
                     "top",

@@ -64,7 +64,7 @@ class DeploymentLimitsTest {
         deployLarge("1", 50).expect();
         deployLarge("2", 50).expect();
         assertThat(arguments("large_s49")).isEqualTo("[2]");
-        assertThat(deployLarge("3", 90).expectFailure()).contains("split the stack");
+        assertThat(deployLarge("3", 90).expectFailure()).contains("exceeds the limit of 8 MiB", "was not changed");
         assertThat(arguments("large_s49")).isEqualTo("[2]");
         assertThat(manager.skep("stack", "history", "large").expect()).containsPattern("(?m)^2 .* succeeded");
         manager.skep("stack", "rollback", "large").expect();

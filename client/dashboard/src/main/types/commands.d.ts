@@ -35,7 +35,7 @@ declare namespace Command {
       Notes: string[];
     };
     Backup: { Location: string; Steps: string[] };
-    VolumeRestore: { Volume: string; Node: string; Backup?: Api.Snapshot; Services: string[]; KeepsOldData: boolean };
+    VolumeRestore: { Volume: string; Node: string; Backup: Api.Snapshot; Services: string[]; KeepsOldData: boolean };
     AppRestore: { Restore: Api.Response<'post', 'skep/backup/apps/restore'> };
     Protection: { Details: ProtectionDetails; Data: ProtectionDetails['Data'] };
     Failover: { App: string; Moves: Move[] };

@@ -154,8 +154,7 @@ public sealed interface CommandPlan extends CommandEvent {
             implements CommandPlan {
         @Override
         public List<DataLoss> losses() {
-            return List.of(
-                    new DataLoss(Kind.WRITES_SINCE_BACKUP, List.of(volume), "", backup == null ? null : backup.time()));
+            return List.of(new DataLoss(Kind.WRITES_SINCE_BACKUP, List.of(volume), "", backup.time()));
         }
     }
 

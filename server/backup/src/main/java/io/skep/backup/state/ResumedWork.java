@@ -88,6 +88,6 @@ public final class ResumedWork {
                 .forEach(service -> transaction.put(
                         Kind.IMAGE_WATCH,
                         service.watch().toBuilder().setPaused(true).build()));
-        return transaction.commit();
+        return transaction.isEmpty() ? restored : transaction.commit();
     }
 }

@@ -48,7 +48,10 @@ final class AppSaverTest {
         nodes.digest = DIGEST;
         cluster.change(transaction -> BackupFixtures.STATE.nodes().values().forEach(node -> {
             Node.Builder current = node.toBuilder();
-            current.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT);
+            current.getDescriptionBuilder()
+                    .setFeatureLevel(FeatureLevel.CURRENT)
+                    .getEngineBuilder()
+                    .putLabels(SkepLabel.VERSION.key(), "1");
             transaction.put(Kind.NODE, current.build());
         }));
         cluster.changeCluster(each -> each.getAccessBuilder().setEnabled(true));

@@ -73,7 +73,7 @@ final class ResumedWorkTest {
     }
 
     @Test
-    void pausesWhatThePlanSaysAndKeepsOlderManagersOut() {
+    void pausesWhatThePlanSays() {
         ClusterState paused = ResumedWork.pauseDeployments(unattended(), NOW);
         assertThat(ResumedWork.describe(paused, false))
                 .isEqualTo(ResumedWork.describe(unattended(), true))

@@ -34,7 +34,7 @@ public record DeployedStack(Map<String, JsonView> specs, Set<String> pinnedVolum
     public DeployedStack(Map<String, JsonView> specs, Set<String> pinnedVolumes) {
         this(specs, pinnedVolumes, new Earlier(Set.of(), List.of()));
     }
-    /** A new stack . */
+    /** A new stack. */
     public static final DeployedStack NONE = new DeployedStack(Map.of(), Set.of());
 
     /**

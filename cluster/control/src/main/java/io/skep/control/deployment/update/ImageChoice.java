@@ -53,10 +53,7 @@ public final class ImageChoice {
         Deployed deployed = deployed(service, wanted).orElse(null);
         if (tag != null && (deployed == null || replaces(tag, deployed))) {
             String reference = wanted.contains("@") ? wanted : wanted + "@" + tag.digest();
-            boolean doubtful = deployed == null
-                    && FormerImages.of(state, stack, service)
-                            .anyMatch(former ->
-                                    matches(former, wanted) && former.contains("@") && !former.equals(reference));
+            boolean doubtful = deployed == null && lastRanAnother(service, wanted, reference);
             return new KeptImages.Image(reference, tag.platforms(), tag.ageMillis() / 1000, doubtful);
         }
         // No registry has such an image, so it has to be built again once it is removed.
@@ -94,9 +91,18 @@ public final class ImageChoice {
                 .or(() -> history.reversed().stream()
                         .flatMap(update -> update.getPreviousList().stream()
                                 .filter(pinned)
+                                // A removed stack keeps the specs beside a copy, which are older than its data.
+                                .filter(service -> state.services().byName(name) != null
+                                        || !lastRanAnother(name, wanted, image(service)))
                                 .map(service ->
                                         new Deployed(service, since(service, update.getNumber() - 1, start(update)))))
                         .findFirst());
+    }
+
+    /** Returns whether a service was removed while it ran another image of the tag on the stack's data. */
+    private boolean lastRanAnother(String service, String wanted, String reference) {
+        return FormerImages.of(state, stack, service)
+                .anyMatch(former -> matches(former, wanted) && former.contains("@") && !former.equals(reference));
     }
 
     private Deployed current(Service service) {

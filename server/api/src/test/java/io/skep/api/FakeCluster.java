@@ -12,6 +12,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Event;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Store;
 import io.skep.store.Transaction;
@@ -130,6 +131,7 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
                         .setManagerId(MANAGER_ID)
                         .setDescription(NodeDescription.newBuilder()
                                 .setHostname(hostname)
+                                .setFeatureLevel(FeatureLevel.CURRENT)
                                 .setPlatform(
                                         Platform.newBuilder().setOs("linux").setArchitecture("x86_64"))
                                 .setResources(Resources.newBuilder()

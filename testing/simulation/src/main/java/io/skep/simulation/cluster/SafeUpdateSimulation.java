@@ -59,6 +59,9 @@ final class SafeUpdateSimulation {
     /** The images that each successful deployment left, by its number. */
     private final Map<Long, List<String>> deployed = new TreeMap<>();
 
+    /** The images that a deployment had reached when the next command came. A cancellation returns to those. */
+    private final Map<Long, List<String>> interrupted = new TreeMap<>();
+
     private final SteppedLeader leader;
 
     /** Whether the present version migrates both volumes outside a safe update, so that no earlier image may start. */
@@ -187,7 +190,7 @@ final class SafeUpdateSimulation {
     }
 
     private List<String> imagesOf(long number) {
-        return deployed.getOrDefault(number, List.of());
+        return deployed.getOrDefault(number, interrupted.getOrDefault(number, List.of()));
     }
 
     private List<String> images() {
@@ -202,6 +205,10 @@ final class SafeUpdateSimulation {
     }
 
     private void submit(ChangeStackUpdate.Builder change) {
+        StackUpdate active = StackUpdates.active(leader.state(), STACK);
+        if (active != null) {
+            interrupted.put(active.getNumber(), images());
+        }
         step(List.of(Command.newBuilder()
                 .setChangeStackUpdate(change.setStack(STACK))
                 .build()));

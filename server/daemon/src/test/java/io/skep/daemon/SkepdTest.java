@@ -268,7 +268,8 @@ class SkepdTest {
         // An invalid file leaves the current certificates in use.
         Files.writeString(server.resolve("cert.pem"), "-----BEGIN CERTIFICATE-----\n");
         skepd.signal("HUP");
-        skepd.await("keeping the current ones: " + server.resolve("cert.pem") + ": block");
+        skepd.await("keeping the current ones: " + server.resolve("cert.pem")
+                + ": -----END CERTIFICATE----- not found; the file is truncated");
         assertThat(dockerTls(port, next.client("client", 2)).exitCode()).isZero();
 
         assertThat(events.isAlive()).as("the stream opened before").isTrue();

@@ -61,7 +61,6 @@ final class MountClassificationTest {
             "ListOrder",
             "ProjectBinds",
             "RehearsalState",
-            "ShippedRevisions",
             "VolumePinner",
             "VolumeWarnings",
             // These skip the classification, to save time.

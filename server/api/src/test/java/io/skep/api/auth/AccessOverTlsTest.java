@@ -21,7 +21,6 @@ import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.CommandException;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
@@ -36,9 +35,7 @@ import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.DataRecord;
 import io.skep.wire.NetworkSpec;
-import io.skep.wire.Node;
 import io.skep.wire.Placement;
-import io.skep.wire.RegisterNode;
 import io.skep.wire.Registry;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.RegistryImages;
@@ -163,16 +160,6 @@ class AccessOverTlsTest {
     @AfterAll
     static void stop() {
         server.close();
-    }
-
-    private void upgradeManager() {
-        Node manager = Objects.requireNonNull(cluster.read().nodes().get(FakeCluster.MANAGER_ID));
-        var _ = cluster.execute(Command.newBuilder()
-                .setRegisterNode(RegisterNode.newBuilder()
-                        .setNodeId(manager.getId())
-                        .setManagerId(manager.getId())
-                        .setDescription(manager.getDescription().toBuilder().setFeatureLevel(FeatureLevel.CURRENT)))
-                .build());
     }
 
     private void change(UpdateAccess.Builder change) {
@@ -383,7 +370,6 @@ class AccessOverTlsTest {
 
     @Test
     void volumesAreVisibleOnlyInTheirStack() throws Exception {
-        upgradeManager();
         assertThat(post("root", "/skep/volume-policy", "{'Policy': 'pinned'}").status())
                 .isEqualTo(200);
         for (String stack : List.of("shop", "bank")) {
@@ -475,14 +461,10 @@ class AccessOverTlsTest {
 
     @Test
     void aPlainDeploymentAndItsProgressStayWithinTheCallersScope() throws Exception {
-        cluster.submit(change -> change.put(
-                Kind.CLUSTER,
-                Objects.requireNonNull(change.state().cluster()).toBuilder()
-                        .setFeatureLevel(FeatureLevel.CURRENT)
-                        .build()));
+        // The fake nodes would never report the pull of another image.
         String request = "{'Plain': true, 'Services': [{'Spec': {'Name': '%1$s_web', 'Labels':"
                 + " {'com.docker.stack.namespace': '%1$s'}, 'TaskTemplate':"
-                + " {'ContainerSpec': {'Image': 'web:2'}}}}]}";
+                + " {'ContainerSpec': {'Image': 'web:1', 'Env': ['A=1']}}}}]}";
 
         assertThat(post("otto", "/skep/stacks/bank/updates", request.formatted("bank"))
                         .body())
@@ -719,8 +701,6 @@ class AccessOverTlsTest {
 
     @Test
     void onlyItsOperatorsStopStartAndRestartAService() throws Exception {
-        assertThat(post("otto", "/skep/services/shop_web/stop", "{}").body()).contains("needs feature level 6");
-        upgradeManager();
         for (String verb : List.of("stop", "start", "restart")) {
             String path = "/skep/services/shop_web/" + verb;
             assertThat(post("vera", path, "{}").status()).isEqualTo(403);
@@ -736,7 +716,6 @@ class AccessOverTlsTest {
 
     @Test
     void theAuditLogNamesAServiceThatWasStoppedByItsId() throws Exception {
-        upgradeManager();
         String id = Objects.requireNonNull(cluster.read().services().byName("shop_web"))
                 .getId();
 

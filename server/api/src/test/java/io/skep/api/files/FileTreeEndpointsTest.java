@@ -15,7 +15,6 @@ import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.Digests;
 import io.skep.common.files.FileTree;
-import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.registry.files.FileTreeReplicator;
 import io.skep.registry.files.FileTreeStore;
@@ -24,8 +23,6 @@ import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Command;
-import io.skep.wire.Node;
-import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -46,8 +43,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the file trees of a single manager: uploads, access, expiry and backups. */
 class FileTreeEndpointsTest {
@@ -284,24 +279,9 @@ class FileTreeEndpointsTest {
         assertThat(tree.head(router)).isEqualTo(200);
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            WORKER | 0.2.0 | 4 | {"Level":8}
-            MANAGER | 0.2.0 | 4 | {"Level":4}
-            MANAGER | 0.4.0 | 6 | {"Level":6}
-            MANAGER | 0.5.0 | 7 | {"Level":7}
-            MANAGER | 0.6.0 | 8 | {"Level":8}
-            """)
-    void featuresAreThoseOfTheOldestManager(NodeRole role, String version, int level, String expected) {
-        Node.Builder other = Node.newBuilder().setId("other");
-        other.getSpecBuilder().setDesiredRole(role);
-        other.getDescriptionBuilder()
-                .setFeatureLevel(level)
-                .getEngineBuilder()
-                .putLabels(SkepLabel.VERSION.key(), version);
-        cluster.submit(transaction -> transaction.put(Kind.NODE, other.build()));
-
+    @Test
+    void theClientOfThePreviousReleaseFindsItsLevel() {
         assertThat(text(send(router, "GET", "/skep/features", ByteString.EMPTY)))
-                .isEqualTo("200 " + expected);
+                .isEqualTo("200 {\"Level\":8}");
     }
 }

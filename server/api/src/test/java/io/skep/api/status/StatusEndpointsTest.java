@@ -203,13 +203,6 @@ class StatusEndpointsTest {
         assertThat(send("POST", path, code)).contains("no finding node_unavailable");
         assertThat(send("POST", path, "{'Code':'quorum_lost','Seconds':60}")).contains("cannot be acknowledged");
         addNode("elm", down);
-        assertThat(send("POST", path, code)).contains("feature level 7");
-        cluster.submit(transaction -> {
-            Node.Builder manager =
-                    Objects.requireNonNull(transaction.state().nodes().get(FakeCluster.MANAGER_ID)).toBuilder();
-            manager.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT);
-            transaction.put(Kind.NODE, manager.build());
-        });
         assertThat(send("POST", path, code)).contains("'Name':'elm'");
         assertThat(get("/skep/status")).contains("'Healthy':true", "'Acknowledged':[{'Code':'node_unavailable'");
 

@@ -84,8 +84,9 @@ class UsersUpgradeTest {
         return lab.host(1).skep(arguments.split(" ", -1));
     }
 
+    /** Leaves out how long ago a credential was used. */
     private String rights() {
-        return RELEASE.skep(lab.host(1), "user", "ls").expect()
+        return RELEASE.skep(lab.host(1), "user", "ls").expect().replaceAll("(?m) {2,}(\\w+ )+ago$", " used")
                 + skep("access ls").expect();
     }
 

@@ -60,7 +60,7 @@ final class EndpointDialer {
         }
         boolean reusable = false;
         try {
-            reusable = plain && ping == Ping.FOR_VERSION
+            reusable = (plain && ping == Ping.FOR_VERSION)
                     ? ping(connection, endpoint)
                     : connection.within(
                             process ? timeout.multipliedBy(LOGIN_TIMEOUT_FACTOR) : timeout,

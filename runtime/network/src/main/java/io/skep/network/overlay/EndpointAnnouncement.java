@@ -3,6 +3,7 @@ package io.skep.network.overlay;
 import io.skep.common.network.Subnet;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.network.service.ServiceNetwork;
+import io.skep.network.service.ServiceNetwork.Location.Local;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
@@ -28,7 +29,7 @@ public record EndpointAnnouncement(
         Set<String> serviceNames,
         @Nullable InetAddress virtualAddress,
         List<ServiceNetwork.Port> ports,
-        ServiceNetwork.Location.@Nullable Local location) {
+        @Nullable Local location) {
     /** Docker Engine's placeholder for a missing address. */
     private static final String NO_ADDRESS = "<nil>";
 

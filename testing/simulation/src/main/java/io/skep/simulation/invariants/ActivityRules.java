@@ -91,14 +91,18 @@ public final class ActivityRules {
             if (event.before() instanceof ActivityLease queued
                     && event.after() == null
                     && queued.getPhase() == ActivityLease.Phase.WAITING
-                    && shareData(
-                            commit.after(),
-                            begun,
-                            Activity.ofStack(
-                                    ActivityKind.valueOf(queued.getKind()), queued.getStack(), queued.getDataList()))) {
+                    && contradicts(commit.after(), begun, queued)) {
                 excuse(queued.getId());
             }
         }
+    }
+
+    private static boolean contradicts(ClusterState state, Activity begun, ActivityLease queued) {
+        Activity request =
+                Activity.ofStack(ActivityKind.valueOf(queued.getKind()), queued.getStack(), queued.getDataList());
+        // A safe update also has the names of the volumes that it does not copy.
+        return shareData(state, begun, request)
+                || (request.kind() == ActivityKind.RENAME && begun.kind() == ActivityKind.SAFE_UPDATE);
     }
 
     public static boolean shareData(ClusterState state, Activity one, Activity other) {

@@ -52,7 +52,8 @@ public final class ReplicaRules {
                     && !before.getNodeId().isEmpty()
                     && pair(after).getStandbyId().equals(before.getNodeId())) {
                 SimulatedVolumes.Copy deposed = volumes.find(before.getNodeId(), before.getName());
-                if (deposed != null && !deposed.isBlocked()) {
+                // A node that has not mounted its replica yet may still have a stale directory, which no task gets.
+                if (deposed != null && !deposed.replicaId().isEmpty() && !deposed.isBlocked()) {
                     throw verdict.violation(
                             PROMOTION,
                             "volume " + after.getName() + " goes to " + after.getNodeId() + " while "

@@ -6,7 +6,7 @@ package io.skep.common;
  */
 public final class SupportedReleases {
     /** The level of this release. */
-    public static final int LEVEL = 8;
+    public static final int LEVEL = 9;
 
     public static final int OLDEST_LEVEL = 8;
 

@@ -53,6 +53,11 @@ public class ApiClient implements AutoCloseable {
         this.decoder = decoder;
     }
 
+    /** Returns a client whose requests do not wait for this one's. It needs no closing. */
+    public ApiClient separate() {
+        return new ApiClient(dialer, new Limits(limits.responseBytesMax(), limits.timeout(), Duration.ZERO), decoder);
+    }
+
     /** Calls one of Skep's own endpoints. */
     public <R> R call(RouteCall<?, ?, R> call) throws IOException {
         return call.route().response().read(json(call));

@@ -83,11 +83,11 @@ class ApiClientTest {
         api.send(ApiRequest.post("/a", Map.of("Name", "é")).withRegistryAuth("login"));
         assertThat(receivedUntilClosed())
                 .isEqualTo(
-                        "POST /a HTTP/1.1;host: engine;Skep-Wait-Notices: 1;Skep-Feature-Level: 8;content-type: application/json;content-length: 13;"
+                        "POST /a HTTP/1.1;host: engine;Skep-Wait-Notices: 1;Skep-Feature-Level: 9;content-type: application/json;content-length: 13;"
                                 + "X-Registry-Auth: login;;{\"Name\":\"é\"}");
         api.get("/" + ApiRequest.encode("a b/+"));
         assertThat(receivedUntilClosed())
-                .isEqualTo("GET /a%20b%2F%2B HTTP/1.1;host: engine;Skep-Wait-Notices: 1;Skep-Feature-Level: 8;;");
+                .isEqualTo("GET /a%20b%2F%2B HTTP/1.1;host: engine;Skep-Wait-Notices: 1;Skep-Feature-Level: 9;;");
     }
 
     @Test

@@ -35,6 +35,8 @@ public record FileStatus(
     public static final int TYPE_REGULAR = 0100000;
     public static final int TYPE_SYMLINK = 0120000;
 
+    private static final int TYPE_SOCKET = 0140000;
+
     static final int BYTES = 256;
     static final int BASIC_STATS = 0x7ff;
     private static final int BIRTH_TIME = 0x800;
@@ -90,6 +92,10 @@ public record FileStatus(
 
     public boolean isRegularFile() {
         return (mode & TYPE_MASK) == TYPE_REGULAR;
+    }
+
+    public boolean isSocket() {
+        return (mode & TYPE_MASK) == TYPE_SOCKET;
     }
 
     public boolean isSymlink() {

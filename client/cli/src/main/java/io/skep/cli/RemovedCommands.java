@@ -9,6 +9,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Names the successor of a command or option that an earlier release had. */
 final class RemovedCommands {
     static final Map<String, String> SUCCESSORS = new TreeMap<>(Map.ofEntries(
+            Map.entry("skep backup apps", "skep backup status"),
             Map.entry("skep backup restore", "skep recover"),
             Map.entry("skep config explain", "skep daemon config"),
             Map.entry("skep dashboard invite", "skep user invite"),

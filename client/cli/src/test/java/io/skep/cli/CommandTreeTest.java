@@ -41,6 +41,8 @@ class CommandTreeTest {
             "backup create",
             "backup configure",
             "backup accept",
+            "backup include",
+            "backup exclude",
             "backup cancel",
             "backup sheet",
             "certs init",

@@ -160,21 +160,6 @@ public final class SpareImages {
         archives.export(target, List.of(), true, out);
     }
 
-    /**
-     * Returns where a backup gets the image with an ID.
-     *
-     * @return a reference with a digest that a registry has confirmed, or else the digest for {@link #exportVersion}
-     */
-    public String locate(String id) throws IOException, InterruptedException {
-        ResolvedImage image = require(id);
-        for (String reference : image.digests()) {
-            if (outlastsHost(reference, "")) {
-                return reference;
-            }
-        }
-        return image.target().digest();
-    }
-
     /** Returns the digest for {@link #exportVersion} of the image with an ID. */
     public String versionOf(String id) throws IOException {
         return require(id).target().digest();

@@ -374,7 +374,11 @@ final class Daemon {
         EngineExecutor tasks = engine == null ? null : createExecutor(engine);
         LocalProjectBackups projects = engine == null || tasks == null
                 ? null
-                : new LocalProjectBackups(engine, new RecipeJson(), tasks.volumeJobs());
+                : new LocalProjectBackups(
+                        engine,
+                        new RecipeJson(),
+                        tasks.volumeJobs().moments(),
+                        atStart.file().orElse(Path.of("/etc/skep/daemon.json")));
         if (projects != null) {
             projects.resume();
         }

@@ -62,6 +62,7 @@ public final class ClusterFindings {
         findings.addAll(failingChannels(visible));
         if (administrator) {
             findings.addAll(AppBackupFindings.of(state));
+            findings.addAll(missingSafeguards(state));
             findings.addAll(RebootFindings.of(state));
             findings.addAll(ShutdownFindings.of(state));
             findings.addAll(ComposeProjectFindings.of(state));
@@ -107,6 +108,38 @@ public final class ClusterFindings {
                 .toList();
     }
 
+    /** Their texts never change, so that one acknowledgement lasts. */
+    private static List<Finding> missingSafeguards(ClusterState state) {
+        Cluster cluster = state.cluster();
+        if (cluster == null || cluster.getRehearsal() || !AppBackupFindings.hasData(state)) {
+            return List.of();
+        }
+        List<Finding> findings = new ArrayList<>();
+        if (!cluster.getBackups().hasSettings()) {
+            findings.add(new Finding(
+                    FindingCode.NO_BACKUP,
+                    Severity.WARNING,
+                    Subject.CLUSTER,
+                    "the apps have data, and nothing backs it up",
+                    List.of(),
+                    List.of(
+                            new Hint("name a repository", "skep backup configure --help"),
+                            new Hint("if another tool backs it up", "skep status ack no_backup"))));
+        }
+        if (state.notificationChannels().size() == 0) {
+            findings.add(new Finding(
+                    FindingCode.NO_CHANNEL,
+                    Severity.WARNING,
+                    Subject.CLUSTER,
+                    "nobody is notified when an app or a backup fails",
+                    List.of(),
+                    List.of(
+                            new Hint("add a channel", "skep notify add --help"),
+                            new Hint("if another tool watches this server", "skep status ack no_channel"))));
+        }
+        return findings;
+    }
+
     /** Leaves out the leader's backup conditions: {@link #backups} finds them also without a leader. */
     public static List<Finding> conditions(Subject node, Stream<NodeConditionReport> conditions) {
         return conditions
@@ -131,7 +164,7 @@ public final class ClusterFindings {
                                 condition.message(),
                                 List.of(),
                                 Hint.ofFix(condition.fix()))
-                        .withKey(step.project() == null ? step.kind() : step.name()));
+                        .withKey(step.app() == null ? step.kind() : step.name()));
             }
             if (volume != null) {
                 BackupWarnings.finding(volume).ifPresent(findings::add);
@@ -152,7 +185,7 @@ public final class ClusterFindings {
                 .limit(NOTICES_MAX)
                 .map(mount -> new Finding(
                                 FindingCode.MOUNT_NOT_BACKED_UP,
-                                Severity.NOTICE,
+                                mount.isMissed() ? Severity.WARNING : Severity.NOTICE,
                                 FindingSubjects.of(mount.service()),
                                 mount.target() + " (" + mount.source() + ") is not backed up: " + mount.reason(),
                                 List.of(),

@@ -152,7 +152,6 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine.fences(),
                 new EngineVolumeJobs(
                         engine::containers,
-                        engine::volumes,
                         engine::execs,
                         engine.settings().dataRoot(),
                         engine.settings().execRoot()),

@@ -94,7 +94,7 @@ final class EngineExecutorTest {
     private final class Worker implements AutoCloseable, TaskImages {
         final EngineExecutor executor;
         final EngineVolumeJobs jobs = new EngineVolumeJobs(
-                engine::containers, engine::volumes, engine::execs, engine.fixture.directory, engine.fixture.directory);
+                engine::containers, engine::execs, engine.fixture.directory, engine.fixture.directory);
         final FileTaskStore store;
         final TaskManager manager;
         final ScheduledThreadPoolExecutor serial = new ScheduledThreadPoolExecutor(1);

@@ -32,10 +32,14 @@ public final class AppBackupCalls {
     public static final ApiRoute<None, None, RestoredParts> REPLACE_PATHS =
             ApiRoute.of("POST", "/skep/local-backup/replace").takesBytes(BYTES).returns(RestoredParts.class);
 
-    /** Takes a ProjectBackupOrder, and returns a ProjectRecipe. */
-    public static final ApiRoute<None, None, None> SAVE_PROJECT = ApiRoute.of("POST", "/skep/local-backup/save-project")
+    /** Takes an InventoryOrder, and returns a NodeInventory. */
+    public static final ApiRoute<None, None, None> INVENTORY = ApiRoute.of("POST", "/skep/local-backup/inventory")
             .takesBytes(BYTES)
             .returnsBytes(BYTES);
+
+    /** Takes a ProjectBackupOrder, and returns a ProjectRecipe. */
+    public static final ApiRoute<None, None, None> SAVE_PROJECT =
+            ApiRoute.of("POST", "/skep/local-backup/save-app").takesBytes(BYTES).returnsBytes(BYTES);
 
     /** Takes a ProjectRestoreOrder. */
     public static final ApiRoute<None, None, AppRestoreReport.Outcome> RESTORE_PROJECT = ApiRoute.of(

@@ -23,6 +23,9 @@ public record AppRestoreReport(
         List<String> images,
         List<String> data,
         Outcome outcome) {
+    /** The status with which a node says that the repository has lost a part of a backup. */
+    public static final int DAMAGED = 424;
+
     /**
      * What to restore.
      *
@@ -30,6 +33,7 @@ public record AppRestoreReport(
      * @param at the latest time of the backup, in RFC 3339; empty for the newest
      * @param node for a project whose node is lost, the node that gets it
      * @param keepExisting for a project, whether to leave the data and files that the node has
+     * @param unlessExisting whether to change nothing if a project's node has some of its data already
      * @param dryRun whether to return only the plan
      */
     public record Request(
@@ -37,6 +41,7 @@ public record AppRestoreReport(
             @OmitEmpty String at,
             @OmitEmpty String node,
             @OmitEmpty boolean keepExisting,
+            @OmitEmpty boolean unlessExisting,
             @OmitEmpty boolean dryRun) {}
 
     /**
@@ -47,11 +52,13 @@ public record AppRestoreReport(
      * @param alreadyRestored whether the project on that node has come from a restore of the same backup
      * @param silent why a project's containers do not answer after the restore; empty if they do
      * @param warnings what the owner should know
+     * @param notes what it leaves alone, and the other apps that it touches
      */
     public record Outcome(
             List<String> existing,
             List<String> missing,
             boolean alreadyRestored,
             List<String> silent,
-            List<String> warnings) {}
+            List<String> warnings,
+            @OmitEmpty List<String> notes) {}
 }

@@ -51,14 +51,18 @@ public record BackupOverview(
      * What the repository has of a stack, a project, or a service outside stacks.
      *
      * @param name its name
-     * @param canStart whether the backup and the registries have all that it needs; this is not a trial
+     * @param canStart whether the backup has all that it needs; this is not a trial
      * @param severalMoments why the latest backups of its volumes are not of one moment
-     * @param images the images that the backup has, because no registry does
+     * @param images the images that the backup has
      * @param directory the project directory whose files the backup has
      * @param nodeId the node of that directory
      * @param leftOut what the backup lacks, each with the reason
      * @param projectData a project's volumes and host paths that the backup has
      * @param drill its last drill; absent if it had none
+     * @param lastBackup when the oldest part of its latest backup was made; absent if a part has none
+     * @param bytes the disk space of its data and files, without its pinned volumes
+     * @param missing those of {@code leftOut} that the owner has not excluded
+     * @param choices its volumes and host paths
      */
     public record App(
             @JsonName("App") String name,
@@ -69,7 +73,21 @@ public record BackupOverview(
             @OmitEmpty String nodeId,
             List<String> leftOut,
             @OmitEmpty List<ProjectData> projectData,
-            @Nullable DrillReport drill) {}
+            @Nullable DrillReport drill,
+            @Nullable Instant lastBackup,
+            long bytes,
+            List<String> missing,
+            List<Choice> choices) {}
+
+    /**
+     * A volume or host path that the owner can include or exclude.
+     *
+     * @param node the name of its node
+     * @param source the volume's name, or the host path
+     * @param saved whether the backup has it
+     * @param bytes its disk space, if it is saved
+     */
+    public record Choice(String node, String source, boolean saved, long bytes) {}
 
     /**
      * A volume or host path of a project.

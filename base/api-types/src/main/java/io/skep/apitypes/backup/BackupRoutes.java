@@ -32,6 +32,14 @@ public final class BackupRoutes {
             .takes(BackupAcceptance.Request.class)
             .returns(BackupAcceptance.class);
 
+    /** Measures what the next run would save. It reads the directories of all apps. */
+    public static final ApiRoute<None, None, BackupInventory> INVENTORY =
+            ApiRoute.of("GET", "/skep/backup/inventory").returns(BackupInventory.class);
+
+    /** Includes or excludes a volume or a host path. */
+    public static final ApiRoute<None, BackupRuleChange, None> SET_RULE =
+            ApiRoute.of("POST", "/skep/backup/rules").takes(BackupRuleChange.class);
+
     /** Verifies the repository. Responds with 500 if the check fails. */
     public static final ApiRoute<None, None, BackupCheckReport> CHECK =
             ApiRoute.of("POST", "/skep/backup/check").returns(BackupCheckReport.class);

@@ -410,8 +410,14 @@ public enum FindingCode {
     BACKUP_DRILL_FAILED(Category.BACKUP),
     /** An app's last drill was skipped, for example because it did not fit the disk. */
     BACKUP_DRILL_SKIPPED(Category.BACKUP),
-    /** A service writes data that is not backed up. */
+    /** An app has data that is neither backed up nor excluded. */
     MOUNT_NOT_BACKED_UP(Category.BACKUP),
+    /** A label about backups names a path that its container does not have. */
+    BACKUP_LABEL_UNMATCHED(Category.BACKUP),
+    /** The apps have data, and the cluster has no repository. */
+    NO_BACKUP(Category.BACKUP),
+    /** The apps have data, and the cluster has no channel for notifications. */
+    NO_CHANNEL(Category.BACKUP),
 
     /** A notification channel cannot deliver its messages. */
     NOTIFICATION_FAILED(Category.NOTIFICATION),

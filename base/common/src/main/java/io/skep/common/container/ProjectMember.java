@@ -44,9 +44,23 @@ public record ProjectMember(String project, String service, int number, boolean 
         if (isName(project) && isName(service) && DIGITS.matcher(number).matches()) {
             return Optional.of(new ProjectMember(project, service, Integer.parseInt(number), false));
         }
+        if (isGroupedByHand(labels) && isName(name)) {
+            return Optional.of(new ProjectMember(project, name, 1, false));
+        }
         return restartPolicy.isEmpty() || restartPolicy.equals("no") || !isName(name)
                 ? Optional.empty()
                 : Optional.of(new ProjectMember(name, name, 1, true));
+    }
+
+    /** Returns the project of a container that Compose has created, also for one command, or that names its project. */
+    public static Optional<String> projectOf(Map<String, String> labels) {
+        return Optional.ofNullable(labels.get(PROJECT))
+                .filter(_ -> labels.containsKey(ONE_OFF) || labels.containsKey(NUMBER) || isGroupedByHand(labels));
+    }
+
+    /** As Nextcloud AIO does. An image that Compose has built also names a service. */
+    private static boolean isGroupedByHand(Map<String, String> labels) {
+        return isName(labels.getOrDefault(PROJECT, "")) && !labels.containsKey(SERVICE);
     }
 
     /** Returns whether a project or service may have this name. Commands and lists need no quoting for it. */

@@ -241,25 +241,22 @@ public enum SkepLabel {
             List.of(SERVICE),
             USER,
             OPERATOR,
-            "mount targets, separated by commas",
-            "these mounts are not reported as"
-                    + " [unprotected](../operations/backup.md#what-is-backed-up), and safe updates do not copy them"),
+            "paths in the container, separated by commas",
+            "these are [left out of backups](../operations/backup.md#exclude-or-include-a-path), and safe updates do not copy such mounts"),
     BACKUP_ELSEWHERE(
             "io.skep.backup.elsewhere",
             List.of(SERVICE),
             USER,
             OPERATOR,
-            "mount targets, separated by commas",
-            "these mounts are not reported as [unprotected](../operations/backup.md#what-is-backed-up), but"
-                    + " safe updates still protect them"),
+            "paths in the container, separated by commas",
+            "these are [left out of backups](../operations/backup.md#exclude-or-include-a-path), but safe updates still protect them"),
     BACKUP_MOUNTS(
             "io.skep.backup.mounts",
             List.of(SERVICE),
             USER,
             OPERATOR,
-            "mount targets, separated by commas",
-            "pins and [backs up](../operations/backup.md#binds-and-the-volumes-of-an-image) these"
-                    + " binds and anonymous or image volumes"),
+            "paths in the container, separated by commas",
+            "these are [backed up](../operations/backup.md#exclude-or-include-a-path) whatever their size; in a stack, such mounts become pinned volumes"),
     DATA_MOUNTS(
             "io.skep.data.mounts",
             List.of(SERVICE),

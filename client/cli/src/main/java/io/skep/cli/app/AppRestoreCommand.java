@@ -98,6 +98,9 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
         // A backup that ends meanwhile may have the damage that is to be repaired.
         AppRestoreReport done = send(plan.time().toString(), false);
         say("Restored " + done.app() + " from " + ResponseText.describeSnapshot(done.snapshot(), done.time()) + ".");
+        done.outcome().notes().stream()
+                .filter(note -> !plan.outcome().notes().contains(note))
+                .forEach(note -> say("Note: " + note + "."));
         ResponseText.printWarnings(
                 terminal,
                 done.outcome().warnings().stream()
@@ -118,7 +121,7 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
         return daemon.api()
                 .call(BackupRoutes.RESTORE_APP
                         .at()
-                        .withBody(new AppRestoreReport.Request(name, time, node, false, preview)));
+                        .withBody(new AppRestoreReport.Request(name, time, node, false, false, preview)));
     }
 
     private void print(AppRestoreReport plan) {
@@ -131,6 +134,7 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
             say("This replaces " + String.join(", ", plan.outcome().existing())
                     + ". Data and files are kept as old data.");
         }
+        plan.outcome().notes().forEach(note -> say("Note: " + note + "."));
         ResponseText.printWarnings(terminal, plan.outcome().warnings());
     }
 

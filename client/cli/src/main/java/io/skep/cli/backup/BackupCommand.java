@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
 /** {@code skep backup}: creates and reads backups. */
 @Command(
         name = "backup",
-        description = "Back up the cluster state, volumes and the registry.",
+        description = "Back up the apps, their hosts and the cluster state.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep backup create cluster.age",
         mixinStandardHelpOptions = true)
@@ -50,7 +50,8 @@ public final class BackupCommand implements Runnable {
                 .addSubcommand(new BackupAcceptCommand(terminal))
                 .addSubcommand(new BackupCheckCommand(terminal))
                 .addSubcommand(new BackupStatusCommand(terminal))
-                .addSubcommand(new BackupAppsCommand(terminal))
+                .addSubcommand(new BackupRuleCommand.Include(terminal))
+                .addSubcommand(new BackupRuleCommand.Exclude(terminal))
                 .addSubcommand(new BackupDrillCommand(terminal))
                 .addSubcommand(new BackupSheetCommand(terminal));
     }

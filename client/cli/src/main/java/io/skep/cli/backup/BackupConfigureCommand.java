@@ -1,17 +1,25 @@
 package io.skep.cli.backup;
 
 import io.skep.apitypes.backup.BackupConfiguration;
+import io.skep.apitypes.backup.BackupInventory;
 import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.cli.cluster.KnownClusters;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
+import io.skep.common.text.ByteSizes;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -23,7 +31,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "configure",
         description = {
-            "Set the restic repository for volumes, the registry and the cluster state, and their schedule.",
+            "Set the restic repository and the schedule, and show what the backups will save.",
             "A missing repository is created. Settings that you omit keep their values."
         },
         footer = "skep backup configure --repository /mnt/backup/skep --every 6h",
@@ -61,8 +69,7 @@ final class BackupConfigureCommand implements Callable<Integer> {
             names = "--drill-every",
             paramLabel = "DURATION",
             converter = DurationConverter.class,
-            description =
-                    "Start each app from its backup in scratch space this often, such as 720h; 0 for never (at first: 0)")
+            description = "Start each app from its backup in scratch space this often; 0 for never (at first: 720h)")
     private @Nullable Duration drillInterval;
 
     @Option(names = "--keep-last", paramLabel = "N", description = "Keep the last N backups (at first: 3)")
@@ -89,6 +96,11 @@ final class BackupConfigureCommand implements Callable<Integer> {
             description = "Stop backing up, and forget the settings. The repository is not changed")
     private boolean disable;
 
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask before another repository takes the place of one that has backups")
+    private boolean confirmed;
+
     BackupConfigureCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -97,8 +109,12 @@ final class BackupConfigureCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         // An invalid time fails before the prompt for the password.
         Long offsetSeconds = start == null ? null : secondOfDay(start);
+        RepositoryAccess access = repository.read(terminal, true);
+        if (access != null && !confirmed) {
+            confirmChange(access);
+        }
         BackupConfiguration request = new BackupConfiguration(
-                repository.read(terminal, true),
+                access,
                 seconds(interval),
                 offsetSeconds,
                 seconds(checkInterval),
@@ -118,12 +134,42 @@ final class BackupConfigureCommand implements Callable<Integer> {
         }
         BackupStatusCommand.printSettings(terminal, status);
         if (request.repository() != null) {
+            printInventory();
             terminal.out().println("Keep the password outside the cluster: nothing can be restored without it.");
             terminal.out().println("Make the first backup now with: skep backup run");
         }
         ResponseText.printWarnings(terminal, status.warnings());
         KnownClusters.of(terminal).remember(daemon.api());
         return CommandLine.ExitCode.OK;
+    }
+
+    private void confirmChange(RepositoryAccess next) throws IOException {
+        BackupOverview now = daemon.api().call(BackupRoutes.STATUS.at());
+        if (!now.location().equals(next.location())
+                && now.steps().stream().anyMatch(step -> step.lastSuccess() != null)) {
+            terminal.out()
+                    .println("The backups are in " + JsonFields.printable(now.location())
+                            + ". They stay there, but Skep cannot restore them until you name that repository again.");
+            Confirmation.require(terminal, "the repository was not changed");
+        }
+    }
+
+    private void printInventory() throws IOException {
+        BackupInventory inventory = daemon.api().call(BackupRoutes.INVENTORY.at());
+        List<List<String>> rows = new ArrayList<>(List.of(List.of("APP", "SIZE", "DATA")));
+        inventory
+                .items()
+                .forEach(item -> rows.add(List.of(
+                        JsonFields.printable(item.app()),
+                        item.saved() ? ByteSizes.format(item.bytes()) : item.missing() ? "undecided" : "left out",
+                        JsonFields.printable(item.source()))));
+        terminal.out().println();
+        TextTable.lines(rows).forEach(terminal.out()::println);
+        terminal.out().println();
+        terminal.out()
+                .println(
+                        "Each run saves this, the images and the pinned volumes. To leave something out, run: skep backup exclude PATH");
+        ResponseText.printWarnings(terminal, inventory.warnings());
     }
 
     private static @Nullable Long seconds(@Nullable Duration option) {

@@ -27,8 +27,10 @@ import picocli.CommandLine.Parameters;
 /** {@code skep backup run}: backs up to the repository now. */
 @Command(
         name = "run",
-        description =
-                "Back up all pinned and shared volumes, the projects, the registry and the cluster state to the repository now.",
+        description = {
+            "Back up all apps, their hosts and the cluster state to the repository now.",
+            "Exits with 1 if anything is missing that you have not excluded."
+        },
         footer = {"skep backup run", "skep backup run shop_data"},
         mixinStandardHelpOptions = true)
 final class BackupRunCommand implements Callable<Integer> {
@@ -40,10 +42,7 @@ final class BackupRunCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(
-            arity = "0..*",
-            paramLabel = "VOLUME",
-            description = "Back up only these volumes, host paths or projects")
+    @Parameters(arity = "0..*", paramLabel = "VOLUME", description = "Back up only these apps, volumes or host paths")
     private List<String> volumes = new ArrayList<>();
 
     @Option(names = "--dry-run", description = "Show the steps and the repository, and back up nothing")
@@ -74,7 +73,7 @@ final class BackupRunCommand implements Callable<Integer> {
     private static List<String> lines(CommandPlan.Backup plan) {
         List<String> lines = new ArrayList<>(List.of("Would back up to " + printable(plan.location()) + ":"));
         plan.steps().forEach(step -> lines.add("  " + printable(step)));
-        lines.add("A volume's tasks pause for its last pass, unless the label " + SkepLabel.BACKUP.key()
+        lines.add("An app that writes meanwhile pauses for a moment, unless the label " + SkepLabel.BACKUP.key()
                 + " says otherwise.");
         return lines;
     }

@@ -4,30 +4,33 @@ import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.backup.BackupRoutes;
-import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.backup.DrillReport;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
+import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.status.WhyCommand;
 import io.skep.common.json.JsonView;
+import io.skep.common.text.ByteSizes;
 import io.skep.common.text.GoDuration;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code skep backup status}: shows the backup settings and the latest results. */
+/** {@code skep backup status}: shows what each app would lose, and the backup settings. */
 @Command(
         name = "status",
         description = {
-            "Show the repository, the schedule, the latest results, and which mounts are backed up.",
-            "Exits with 1 if a backup failed, is overdue or is suspect."
+            "Show what the loss of its machine would cost each app now, and the repository and the schedule.",
+            "Exits with 1 if a backup failed, is overdue or suspect, or lacks data that you have not excluded."
         },
         footer = "skep backup status",
         mixinStandardHelpOptions = true)
@@ -49,9 +52,10 @@ final class BackupStatusCommand implements Callable<Integer> {
         JsonView json = daemon.api().json(BackupRoutes.STATUS.at());
         BackupOverview status = BackupRoutes.STATUS.response().read(json);
         int code = status.steps().stream()
-                        .noneMatch(step -> !step.error().isEmpty()
-                                || step.overdue()
-                                || !step.suspicion().isEmpty())
+                                .noneMatch(step -> !step.error().isEmpty()
+                                        || step.overdue()
+                                        || !step.suspicion().isEmpty())
+                        && apps(status).stream().allMatch(app -> app.missing().isEmpty() || app.lastBackup() == null)
                 ? CommandLine.ExitCode.OK
                 : CommandLine.ExitCode.SOFTWARE;
         if (format.isJson()) {
@@ -60,74 +64,83 @@ final class BackupStatusCommand implements Callable<Integer> {
         }
 
         printSettings(terminal, status);
-        List<BackupOverview.Step> steps = status.steps();
-        int width = width("STEP", steps, BackupOverview.Step::name);
-        String row = "%-" + width + "s  %-20s  %s";
-        if (!steps.isEmpty()) {
+        printApps(apps(status));
+        List<String> notes = new ArrayList<>();
+        apps(status).forEach(app -> notes.addAll(notes(app)));
+        status.steps().forEach(step -> problem(step).ifPresent(problem -> notes.add(step.name() + ": " + problem)));
+        if (!notes.isEmpty()) {
             terminal.out().println();
-            terminal.out().println(row.formatted("STEP", "LAST SUCCESS", "STATUS"));
+            notes.forEach(note -> terminal.out().println(printable(note)));
         }
-
-        for (BackupOverview.Step step : steps) {
-            boolean succeeded = step.lastSuccess() != null;
-            String problem =
-                    !step.error().isEmpty() ? "failed: " + printable(step.error()) : step.overdue() ? "overdue" : "";
-            String state =
-                    step.running() ? "running" : !problem.isEmpty() ? problem : succeeded ? verdict(step) : "waiting";
-            terminal.out()
-                    .println(row.formatted(printable(step.name()), succeeded ? step.lastSuccess() : "never", state));
-        }
-        printMounts(status.mounts());
-        if (status.apps() != null && !status.apps().stream().allMatch(BackupOverview.App::canStart)) {
-            terminal.out().println();
-            terminal.out().println("Not every app could start from its backup; see: skep backup apps");
-        }
+        printHints(status.mounts());
         return code;
     }
 
-    private static String verdict(BackupOverview.Step step) {
-        if (!step.suspicion().isEmpty()) {
-            return "suspect: it " + printable(step.suspicion()) + "; see skep status";
-        }
-        return step.noFiles()
-                ? "ok, but it has no files"
-                : step.oldDump() ? "ok, but its dump is older: the service was stopped" : "ok";
+    private static List<BackupOverview.App> apps(BackupOverview status) {
+        return Objects.requireNonNullElse(status.apps(), List.of());
     }
 
-    private void printMounts(List<BackupOverview.Mount> mounts) {
-        if (mounts.isEmpty()) {
+    private void printApps(List<BackupOverview.App> apps) {
+        if (apps.isEmpty()) {
             return;
         }
-        String row = "%-" + width("SERVICE", mounts, BackupOverview.Mount::service) + "s  %-"
-                + width("TARGET", mounts, BackupOverview.Mount::target) + "s  %-"
-                + width("SOURCE", mounts, BackupOverview.Mount::source) + "s  %s%n";
-        terminal.out().println();
-        terminal.out().printf(row, "SERVICE", "TARGET", "SOURCE", "STATUS");
-        for (BackupOverview.Mount mount : mounts) {
-            terminal.out()
-                    .printf(
-                            row,
-                            printable(mount.service()),
-                            printable(mount.target()),
-                            printable(mount.source()),
-                            JsonEnums.name(mount.status())
-                                    + (mount.reason().isEmpty() ? "" : ": " + printable(mount.reason())));
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("APP", "LAST BACKUP", "SIZE", "LAST DRILL", "A LOSS NOW WOULD COST"));
+        for (BackupOverview.App app : apps) {
+            DrillReport drill = app.drill();
+            rows.add(List.of(
+                    printable(app.name()),
+                    Objects.toString(app.lastBackup(), "never"),
+                    app.bytes() == 0 ? "-" : ByteSizes.format(app.bytes()),
+                    Objects.toString(drill == null ? null : drill.lastPassed(), "never"),
+                    app.lastBackup() == null
+                            ? "everything"
+                            : "the changes since then" + (app.missing().isEmpty() ? "" : ", and what is missing")));
         }
+        terminal.out().println();
+        TextTable.lines(rows).forEach(terminal.out()::println);
+    }
+
+    private static List<String> notes(BackupOverview.App app) {
+        List<String> notes = new ArrayList<>();
+        app.leftOut()
+                .forEach(part -> notes.add(
+                        (app.missing().contains(part) ? "Missing in " : "Left out of ") + app.name() + ": " + part));
+        if (!app.severalMoments().isEmpty()) {
+            notes.add("The backup of " + app.name() + " has several moments: " + app.severalMoments());
+        }
+        DrillReport drill = app.drill();
+        if (drill != null && drill.result() != DrillReport.Result.PASSED) {
+            notes.add(BackupDrillCommand.describe(app.name(), drill));
+        }
+        return notes;
+    }
+
+    private static Optional<String> problem(BackupOverview.Step step) {
+        if (step.running()) {
+            return Optional.of("running");
+        } else if (!step.error().isEmpty()) {
+            return Optional.of("failed: " + step.error());
+        } else if (step.overdue()) {
+            return Optional.of("overdue");
+        } else if (!step.suspicion().isEmpty()) {
+            return Optional.of("suspect: it " + step.suspicion() + "; see skep status");
+        } else if (step.noFiles()) {
+            return Optional.of("it has no files");
+        }
+        return step.oldDump() ? Optional.of("its dump is older: the service was stopped") : Optional.empty();
+    }
+
+    private void printHints(List<BackupOverview.Mount> mounts) {
         for (BackupOverview.Mount mount : mounts) {
             if (!mount.hints().isEmpty()) {
                 terminal.out().println();
                 terminal.out()
-                        .println(printable(mount.target()) + " of service " + printable(mount.service())
-                                + " is unprotected");
+                        .println(printable(mount.target()) + " of service " + printable(mount.service()) + " ("
+                                + printable(mount.source()) + ") is unprotected");
                 WhyCommand.printHints(mount.hints(), terminal.out());
             }
         }
-    }
-
-    private static <T> int width(String heading, List<T> rows, Function<T, String> column) {
-        return rows.stream()
-                .mapToInt(row -> printable(column.apply(row)).length())
-                .reduce(heading.length(), Math::max);
     }
 
     private static String every(Duration interval) {

@@ -40,6 +40,8 @@ public enum OfferedCommand {
     BACKUP_DRILL(Scope.CLUSTER, Preview.REQUEST, 1, ""),
     BACKUP_CANCEL(Scope.CLUSTER, Preview.REQUEST, 0, ""),
     BACKUP_ACCEPT(Scope.CLUSTER, Preview.REQUEST, 1, ""),
+    BACKUP_INCLUDE(Scope.CLUSTER, Preview.REQUEST, 1, "--node="),
+    BACKUP_EXCLUDE(Scope.CLUSTER, Preview.REQUEST, 1, "--node="),
     VOLUME_RESTORE(Scope.CLUSTER, Preview.PLAN, 1, "--at= --to="),
     VOLUME_MOVE(Scope.CLUSTER, Preview.REQUEST, 1, "--to= --cancel"),
     VOLUME_ADOPT(Scope.CLUSTER, Preview.REQUEST, 1, "--node="),

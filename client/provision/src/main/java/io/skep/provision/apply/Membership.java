@@ -2,6 +2,7 @@ package io.skep.provision.apply;
 
 import io.skep.apitypes.ErrorCode;
 import io.skep.common.json.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
@@ -188,6 +189,13 @@ final class Membership {
         if (host.has(HostStep.PROMOTE)) {
             progress.status(host.host().name(), "promoting");
             hosts.manager().updateNode(id, spec -> spec.put("Role", "manager"));
+        }
+        if (host.has(HostStep.JOIN) && host.host().getsBackupKey()) {
+            hosts.manager().updateNode(id, spec -> {
+                Map<String, String> labels = new JsonView(spec).texts("Labels");
+                labels.putIfAbsent(SkepLabel.PROJECTS.key(), "approved");
+                spec.put("Labels", labels);
+            });
         }
         if (host.has(HostStep.LABELS)) {
             hosts.manager()

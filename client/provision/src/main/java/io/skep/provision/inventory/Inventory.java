@@ -48,6 +48,7 @@ public record Inventory(
     public record Schedule(
             @Nullable Long intervalSeconds,
             @Nullable Long offsetSeconds,
+            @Nullable Long drillIntervalSeconds,
             @Nullable Long keepLast,
             @Nullable Long keepDaily,
             @Nullable Long keepWeekly,
@@ -59,7 +60,7 @@ public record Inventory(
                     intervalSeconds,
                     offsetSeconds,
                     null,
-                    null,
+                    drillIntervalSeconds,
                     keepLast,
                     keepDaily,
                     keepWeekly,
@@ -71,6 +72,7 @@ public record Inventory(
         public boolean differsFrom(BackupOverview current) {
             return differs(intervalSeconds, current.intervalSeconds())
                     || differs(offsetSeconds, current.offsetSeconds())
+                    || differs(drillIntervalSeconds, current.drillIntervalSeconds())
                     || differs(keepLast, current.keepLast())
                     || differs(keepDaily, current.keepDaily())
                     || differs(keepWeekly, current.keepWeekly())

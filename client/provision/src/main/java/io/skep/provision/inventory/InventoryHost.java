@@ -1,5 +1,6 @@
 package io.skep.provision.inventory;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.provision.ssh.SshTarget;
 import java.util.Locale;
 import java.util.Map;
@@ -43,6 +44,11 @@ public record InventoryHost(
     /** Returns the name of the host in messages: its address as the file has it. */
     public String name() {
         return target.address();
+    }
+
+    /** Returns whether a new node is approved for backups. A manager has the repository's key in any case. */
+    public boolean getsBackupKey() {
+        return !isManager() && engine == EngineKind.SKEP && !labels.containsKey(SkepLabel.PROJECTS.key());
     }
 
     public boolean isManager() {

@@ -335,6 +335,7 @@ public final class InventoryReader {
                 "repository",
                 "every",
                 "start",
+                "drill-every",
                 "keep-last",
                 "keep-daily",
                 "keep-weekly",
@@ -351,16 +352,6 @@ public final class InventoryReader {
             throw position.error("invalid repository \"" + repository
                     + "\": expected an absolute directory, sftp:USER@HOST:PATH or s3:https://HOST/BUCKET");
         }
-        Long intervalSeconds = null;
-        YamlValue every = backup.get("every");
-        if (every != null) {
-            String text = every.asText("every");
-            if (!text.matches("0|(?=.)(\\d{1,3}d)?(\\d{1,3}h)?(\\d{1,4}m)?")) {
-                throw every.position()
-                        .error("invalid every \"" + text + "\": expected a duration such as 1d, 12h or 30m, or 0");
-            }
-            intervalSeconds = text.equals("0") ? 0 : DurationText.parse(text).toSeconds();
-        }
         Long offsetSeconds = null;
         YamlValue start = backup.get("start");
         if (start != null) {
@@ -374,8 +365,9 @@ public final class InventoryReader {
             }
         }
         Inventory.Schedule schedule = new Inventory.Schedule(
-                intervalSeconds,
+                intervalSeconds(backup, "every"),
                 offsetSeconds,
+                intervalSeconds(backup, "drill-every"),
                 retention(backup, "keep-last", 1),
                 retention(backup, "keep-daily", 0),
                 retention(backup, "keep-weekly", 0),
@@ -391,6 +383,19 @@ public final class InventoryReader {
         ApiSettings.Value<String> knownHosts = keys.file("known-hosts-file");
         return new Inventory.BackupTarget(
                 repository, schedule, keys.settings(() -> new Inventory.SftpLogin(key.read(), knownHosts.read())));
+    }
+
+    private static @Nullable Long intervalSeconds(Mapping backup, String key) throws YamlException {
+        YamlValue value = backup.get(key);
+        if (value == null) {
+            return null;
+        }
+        String text = value.asText(key);
+        if (!text.matches("0|(?=.)(\\d{1,3}d)?(\\d{1,3}h)?(\\d{1,4}m)?")) {
+            throw value.position()
+                    .error("invalid " + key + " \"" + text + "\": expected a duration such as 1d, 12h or 30m, or 0");
+        }
+        return text.equals("0") ? 0 : DurationText.parse(text).toSeconds();
     }
 
     private static @Nullable Long retention(Mapping backup, String key, int least) throws YamlException {

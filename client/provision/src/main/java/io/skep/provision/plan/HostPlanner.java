@@ -244,7 +244,12 @@ final class HostPlanner {
         if (founder) {
             steps.put(HostStep.INIT, "create the cluster at " + address);
         } else if (!facts.isMember()) {
-            steps.put(HostStep.JOIN, "join" + as);
+            steps.put(
+                    HostStep.JOIN,
+                    "join" + as
+                            + (host.getsBackupKey()
+                                    ? ", approved for backups, which gives it the repository's key"
+                                    : ""));
         } else if (node == null) {
             // It was removed, or its join was interrupted.
             if (observed.cluster() != null

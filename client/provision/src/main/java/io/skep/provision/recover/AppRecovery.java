@@ -1,7 +1,9 @@
 package io.skep.provision.recover;
 
+import com.google.common.collect.Maps;
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.backup.file.StateBackup;
+import io.skep.common.container.SavedApps;
 import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
@@ -46,6 +48,8 @@ final class AppRecovery {
     private final Set<String> attempted = new HashSet<>();
 
     private final Set<String> restoredProjects = new HashSet<>();
+    /** The nodes that apps still wait for. */
+    private final Map<String, String> lacking = new TreeMap<>();
 
     AppRecovery(
             ApiClient api, RecoveryConsole console, RecoveryPlan plan, ExistingData existing, @Nullable Instant at) {
@@ -72,6 +76,8 @@ final class AppRecovery {
             awaited = restoreOnJoined(stacks, replacements);
         } while (!awaited.isEmpty()
                 && awaitJoin(joined, awaited, timeouts.nodes().minusNanos(System.nanoTime() - start)));
+        lacking.forEach((app, node) -> failures.putIfAbsent(
+                app, "its node " + node + " has not joined; join it, or name another with --replace"));
         try {
             stacks.finish();
         } catch (ApiExchange.UnreachableException e) {
@@ -93,7 +99,8 @@ final class AppRecovery {
         failures.forEach(console::failure);
         if (!failures.isEmpty()) {
             throw new IOException(
-                    "the cluster is restored, but not all of its apps answer; fix the causes above, and run this command again");
+                    "the cluster is restored, but not all of its apps answer; fix the causes above, and run this command again. Not back: "
+                            + String.join(", ", failures.keySet()));
         }
         if (plan.isPartial()) {
             console.say("The chosen apps answer. Run this command without --app for the others.");
@@ -137,43 +144,53 @@ final class AppRecovery {
     }
 
     /** Returns the names of the nodes that are still awaited. */
-    private Set<String> restoreOnJoined(LostNodeRestore stacks, Map<String, String> replacements) throws IOException {
+    private Set<String> restoreOnJoined(LostNodeRestore stacks, Map<String, String> replacements)
+            throws IOException, InterruptedException {
         Set<String> awaited = new TreeSet<>();
         StateBackup current = StateDownload.current(api);
         List<Node> nodes = current.state().nodes().values().stream()
                 .filter(node -> node.getStatus().getState() == NodeStatus.State.READY)
                 .toList();
         Map<ProjectBackup, String> targets = new LinkedHashMap<>();
+        lacking.clear();
         for (ProjectBackup project : current.cluster().getBackups().getProjectsList()) {
             Node home = current.state().nodes().get(project.getNodeId());
-            if (plan.isRehearsal()
+            if ((plan.isRehearsal() && !SavedApps.isStack(project.getName()))
                     || home == null
                     || nodes.contains(home)
                     || attempted.contains(project.getKey())
                     || !project.getOutcome().hasSucceededAt()
-                    || !RecoveryPlan.wasUp(current.state(), project)
-                    || !plan.includes(project.getName())) {
+                    || project.getGone()
+                    || !plan.includes(SavedApps.appName(project.getName()))) {
                 continue;
             }
             String wanted = replacements.getOrDefault(home.getId(), DisplayFormat.name(home));
             List<Node> found = RecoveryPlan.named(nodes, wanted);
             if (found.isEmpty()) {
-                awaited.add(wanted);
+                if (SavedApps.isProject(project.getName()) || project.getDataCount() > 0) {
+                    awaited.add(wanted);
+                    lacking.put(SavedApps.appName(project.getName()), wanted);
+                }
             } else {
                 targets.put(project, found.getFirst().getId());
                 attempted.add(project.getKey());
             }
         }
 
-        // Before anything is written, because apps may share data.
-        ProjectRecovery projects = new ProjectRecovery(api, console, at, failures);
-        projects.prepare(targets, existing);
+        ProjectRecovery projects = new ProjectRecovery(api, console, existing, at, failures);
+        // A stack's files come before its volumes, with which its tasks start.
+        var _ = projects.run(Maps.filterKeys(targets, app -> SavedApps.isStack(app.getName())));
         try {
             awaited.addAll(stacks.replaceJoined());
         } catch (ApiStatusException e) {
             failures.put("nodes", String.valueOf(e.getMessage()));
         }
-        restoredProjects.addAll(projects.run());
+        Set<String> restored = projects.run(Maps.filterKeys(targets, app -> SavedApps.isProject(app.getName())));
+        targets.keySet().stream()
+                .filter(app -> restored.contains(app.getName())
+                        && RecoveryPlan.wasUp(plan.backup().state(), app))
+                .forEach(app -> restoredProjects.add(app.getName()));
+        var _ = projects.run(Maps.filterKeys(targets, app -> app.getName().equals(SavedApps.NODE)));
         return awaited;
     }
 

@@ -2,6 +2,7 @@ package io.skep.provision.recover;
 
 import com.google.protobuf.Timestamp;
 import io.skep.backup.file.StateBackup;
+import io.skep.common.container.SavedApps;
 import io.skep.common.label.StackLabels;
 import io.skep.provision.recover.RecoveryRequest.Replacement;
 import io.skep.store.ClusterState;
@@ -46,7 +47,9 @@ final class RecoveryPlan {
         choose(hostname, nodeId, request.replacements());
         List<String> known = Stream.concat(
                         backups().getAppsList().stream().map(RecoveryPlan::name),
-                        backups().getProjectsList().stream().map(ProjectBackup::getName))
+                        backups().getProjectsList().stream()
+                                .map(ProjectBackup::getName)
+                                .filter(SavedApps::isProject))
                 .distinct()
                 .sorted()
                 .toList();
@@ -176,7 +179,7 @@ final class RecoveryPlan {
         return backups().getProjectsList().stream()
                 .filter(project -> !rehearsal
                         && lost.stream().anyMatch(node -> node.getId().equals(project.getNodeId()))
-                        && wasUp(backup.state(), project))
+                        && !project.getGone())
                 .flatMap(project -> project.getNetworksList().stream())
                 .distinct()
                 .toList();
@@ -195,24 +198,26 @@ final class RecoveryPlan {
                     .forEach(omission -> notes.add("The backup of " + name(app) + " lacks " + omission.getText()));
         }
         for (ProjectBackup project : backups().getProjectsList()) {
-            if (project.getOutcome().hasSucceededAt()) {
-                rows.add(List.of(
-                        project.getName(),
-                        "project",
-                        time(project.getOutcome().getSucceededAt()),
-                        project.getDirectory()));
-                project.getOmissionsList()
-                        .forEach(omission ->
-                                notes.add("The backup of " + project.getName() + " lacks " + omission.getText()));
-                if (!wasUp(backup.state(), project)) {
-                    notes.add(project.getName() + " was down, and is left out; to get it back, run: skep app restore "
-                            + project.getKey() + " --to NODE");
+            if (project.getOutcome().hasSucceededAt() && !project.getGone()) {
+                if (SavedApps.isProject(project.getName())) {
+                    rows.add(List.of(
+                            project.getName(),
+                            wasUp(backup.state(), project) ? "project" : "project, down",
+                            time(project.getOutcome().getSucceededAt()),
+                            project.getDirectory()));
                 }
+                project.getOmissionsList().stream()
+                        .filter(omission -> !omission.getUnmatched())
+                        .forEach(omission -> notes.add("The backup of " + SavedApps.appName(project.getName())
+                                + " lacks " + omission.getText()));
             }
         }
         unsaved().forEach(project -> notes.add("Project " + project + " has no backup."));
 
-        if (rehearsal && backups().getProjectsCount() > 0) {
+        if (rehearsal
+                && backups().getProjectsList().stream()
+                        .map(ProjectBackup::getName)
+                        .anyMatch(SavedApps::isProject)) {
             notes.add("A rehearsal runs no project; try each on the real cluster with: skep backup drill NAME");
         }
 

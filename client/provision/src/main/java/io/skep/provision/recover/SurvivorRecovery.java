@@ -157,8 +157,6 @@ public final class SurvivorRecovery {
         Map<ProjectBackup, String> targets = new LinkedHashMap<>();
         plan.parts(Source.BACKUP)
                 .forEach(part -> part.projects().forEach(project -> targets.put(project, survivor.nodeId())));
-        ProjectRecovery projects = new ProjectRecovery(api, console, null, failures);
-        projects.prepare(targets, existing);
         try {
             LostNodeRestore restore = new LostNodeRestore(
                     api,
@@ -174,7 +172,7 @@ public final class SurvivorRecovery {
         } catch (IOException e) {
             failures.put("volumes", String.valueOf(e.getMessage()));
         }
-        var _ = projects.run();
+        var _ = new ProjectRecovery(api, console, existing, null, failures).run(targets);
     }
 
     private void awaitAnswers(Duration timeout) throws IOException, InterruptedException {

@@ -56,7 +56,7 @@ final class InventoryReaderTest {
         assertThat(inventory.daemon()).isEqualTo(Map.of("lan-domain", "home"));
         assertThat(inventory.backup())
                 .isEqualTo(new Inventory.BackupTarget(
-                        "sftp:me@nas:/b", new Inventory.Schedule(5400L, 10_800L, 2L, null, null, null), null));
+                        "sftp:me@nas:/b", new Inventory.Schedule(5400L, 10_800L, null, 2L, null, null, null), null));
     }
 
     @Test

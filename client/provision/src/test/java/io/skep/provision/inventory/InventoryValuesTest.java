@@ -61,6 +61,7 @@ final class InventoryValuesTest {
             every: 7d           | IntervalSeconds | 604800
             every: 1d12h30m     | IntervalSeconds | 131400
             start: '23:59'      | OffsetSeconds   | 86340
+            drill-every: 90d    | DrillIntervalSeconds | 7776000
             keep-daily: 0       | KeepDaily       | 0
             keep-weekly: 4      | KeepWeekly      | 4
             keep-monthly: 10000 | KeepMonthly     | 10000

@@ -60,7 +60,7 @@ final class PlannedChangesTest {
             role: manager                    | node: worker                             | elm: promote to manager
             ``                               | node: follower                           | elm: demote to worker
             ``                               | node: removed                            | elm: leave, and join again as a worker at 192.168.1.12
-            ``                               | node: removed, state: inactive           | elm: join as a worker at 192.168.1.12
+            ``                               | node: removed, state: inactive           | elm: join as a worker at 192.168.1.12, approved for backups, which gives it the repository's key
             ``                               | node: worker, state: null                | elm: start skepd
             ``                               | node: worker, restartPending: true       | elm: restart skepd
             ``                               | node: worker, digest: stale              | elm: install a certificate for 192.168.1.12, elm; restart skepd

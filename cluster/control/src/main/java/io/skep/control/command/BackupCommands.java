@@ -2,11 +2,13 @@ package io.skep.control.command;
 
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.volume.BackupRecords;
+import io.skep.control.data.volume.BackupRules;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.OlderNodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.network.proxy.ProjectResolver;
@@ -35,7 +37,7 @@ final class BackupCommands {
     CommandResult update(Transaction transaction, Instant now, UpdateBackups command) {
         Cluster cluster = Lookups.requireCluster(transaction.state());
         ClusterBackups.Builder backups = cluster.getBackups().toBuilder();
-        if (!backups.hasSettings() && !command.hasSettings() && !command.hasDisable()) {
+        if (!backups.hasSettings() && !command.hasSettings() && !command.hasDisable() && !command.hasRule()) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION, "no backup repository is configured; see \"skep backup configure\"");
         }
@@ -59,8 +61,19 @@ final class BackupCommands {
             }
             case START_PROJECT -> {
                 Rehearsal.refuse(transaction.state(), "back up a project");
+                cluster = OlderNodes.withCurrentLevel(transaction.state(), cluster, "a backup of a host's data");
                 id = ProjectBackups.start(transaction.state(), backups, command.getStartProject(), now);
             }
+            case RULE -> {
+                cluster = OlderNodes.withCurrentLevel(transaction.state(), cluster, "a rule for backups");
+                BackupRules.set(transaction.state(), backups, command.getRule());
+            }
+            case NODE_APPS ->
+                backups.getProjectsBuilderList().stream()
+                        .filter(record ->
+                                record.getNodeId().equals(command.getNodeApps().getNodeId()))
+                        .forEach(record -> record.setGone(
+                                !command.getNodeApps().getNamesList().contains(record.getName())));
             case PROJECT_RESULT -> ProjectBackups.finish(backups, command.getProjectResult(), now);
             case PROJECT_RESTORED -> {
                 ProjectBackups.restored(transaction, now, backups, command.getProjectRestored());
@@ -85,12 +98,13 @@ final class BackupCommands {
                 // The nodes' key identifies a repository, also after it was moved or copied.
                 if (!keyId(command.getSettings()).equals(keyId(backups.getSettings()))) {
                     forgetResults(transaction, now, backups);
+                    backups.addAllProjects(command.getKnownProjectsList());
                 }
                 configure(backups, command.getSettings(), now);
             }
             case CANCEL -> cancel(transaction, now, backups, command.getCancel());
             case DISABLE -> {
-                backups.clear();
+                backups.clear().addAllRules(cluster.getBackups().getRulesList());
                 for (VolumeRecord volume : transaction.state().volumes().values()) {
                     if (!volume.getBackupError().isEmpty()) {
                         transaction.put(

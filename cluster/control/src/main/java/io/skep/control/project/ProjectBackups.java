@@ -3,6 +3,7 @@ package io.skep.control.project;
 import io.skep.common.volume.OldData;
 import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.volume.BackupRecords;
+import io.skep.control.data.volume.BackupRules;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
@@ -18,6 +19,7 @@ import io.skep.wire.Cluster;
 import io.skep.wire.ClusterBackups;
 import io.skep.wire.DrillRecord;
 import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
 import io.skep.wire.ProjectBackup;
 import io.skep.wire.ProjectNames;
 import io.skep.wire.ReportedProject;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -103,14 +106,18 @@ public final class ProjectBackups {
                 new Project(node, ReportedProject.newBuilder().setName(project).build()));
     }
 
+    /** A node that saves its data needs the repository's key, which a manager has in any case. */
     public static boolean covers(ClusterState state, Project project) {
-        return ProjectPolicy.of(state, project) == ProjectPolicy.APPROVED;
+        return project.node().getRole() == NodeRole.MANAGER
+                || ProjectPolicy.of(state, project) == ProjectPolicy.APPROVED;
     }
 
     public static Optional<ProjectBackup> of(ClusterState state, Project project) {
-        return all(state).stream()
-                .filter(each -> isAt(each, project.node().getId(), project.name()))
-                .findFirst();
+        return of(state, project.node().getId(), project.name());
+    }
+
+    public static Optional<ProjectBackup> of(ClusterState state, String nodeId, String name) {
+        return all(state).stream().filter(each -> isAt(each, nodeId, name)).findFirst();
     }
 
     private static boolean isAt(ProjectBackup record, String nodeId, String name) {
@@ -142,10 +149,12 @@ public final class ProjectBackups {
                     .toList();
             found = named.isEmpty() ? found : named;
         }
-        if (found.size() > 1) {
+        if (found.stream().filter(each -> !each.getGone()).count() == 1) {
+            found = found.stream().filter(each -> !each.getGone()).toList();
+        } else if (found.size() > 1) {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
-                    "several projects named " + reference + " have backups; choose one of "
+                    "several projects named  " + reference + " have backups; choose one of "
                             + found.stream()
                                     .map(each -> each.getNodeId() + "/" + each.getName() + " (" + each.getKey() + ")")
                                     .collect(Collectors.joining(", ")));
@@ -180,6 +189,13 @@ public final class ProjectBackups {
                 : all(state).stream()
                         .flatMap(ProjectBackups::data)
                         .filter(data -> data.names().anyMatch(name::equals))
+                        // Data that has passed to another app is still in the last backup of the former one.
+                        .collect(Collectors.groupingBy(
+                                data -> data.project().getGone(), TreeMap::new, Collectors.toList()))
+                        .values()
+                        .stream()
+                        .limit(1)
+                        .flatMap(List::stream)
                         .toList();
     }
 
@@ -189,21 +205,22 @@ public final class ProjectBackups {
         if (!covers(state, node, wanted.getName())) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
-                    "the projects of node " + DisplayFormat.name(node) + " are not approved for backups; run \""
+                    "node " + DisplayFormat.name(node) + " is not approved for backups; run \""
                             + ProjectPolicy.APPROVED.command(node) + "\"");
         }
         ProjectBackup.Builder record = backups.getProjectsBuilderList().stream()
                 .filter(each -> isAt(each.build(), node.getId(), wanted.getName()))
                 .findFirst()
                 .orElseGet(() -> add(state, backups, node, wanted.getName()));
-        return record.setStartedAt(ProtoTimes.timestamp(now)).getKey();
+        return record.clearGone().setStartedAt(ProtoTimes.timestamp(now)).getKey();
     }
 
     private static ProjectBackup.Builder add(
             ClusterState state, ClusterBackups.Builder backups, Node node, String name) {
         if (backups.getProjectsCount() >= RECORDS_MAX) {
             backups.removeProjects(IntStream.range(0, backups.getProjectsCount())
-                    .filter(index -> project(state, backups.getProjects(index)).isEmpty())
+                    .filter(index -> backups.getProjects(index).getGone()
+                            || state.nodes().get(backups.getProjects(index).getNodeId()) == null)
                     .findFirst()
                     .orElseThrow(() -> new CommandException(
                             Code.FAILED_PRECONDITION, "a cluster backs up at most " + RECORDS_MAX + " projects")));
@@ -227,7 +244,12 @@ public final class ProjectBackups {
         }
         Map<String, BackupReview> before = new HashMap<>();
         record.getDataList().forEach(data -> before.put(data.getName(), data.getReview()));
-        record.clearData();
+        List<ProjectBackup.Data> lacking = record.getDataList().stream()
+                .filter(data -> result.getOmissionsList().stream()
+                        .anyMatch(omission ->
+                                omission.getMissing() && omission.getSource().equals(data.getSource())))
+                .toList();
+        record.clearData().addAllData(lacking);
         for (ProjectBackup.Data data : result.getDataList()) {
             BackupReview.Builder review =
                     before.getOrDefault(data.getName(), BackupReview.getDefaultInstance()).toBuilder()
@@ -244,6 +266,9 @@ public final class ProjectBackups {
                 .clearNetworks()
                 .addAllNetworks(result.getNetworksList())
                 .setDirectory(result.getDirectory())
+                .setFirstPass(result.getFirstPass())
+                .setFingerprint(result.getFingerprint())
+                .setBytes(result.getBytes())
                 .setSeveralMoments(result.getSeveralMoments())
                 .getOutcomeBuilder()
                 .setSucceededAt(ProtoTimes.timestamp(now));
@@ -322,7 +347,12 @@ public final class ProjectBackups {
     }
 
     private static void move(ClusterBackups.Builder backups, ProjectBackup.Builder record, String nodeId) {
-        ProjectBackup moved = record.setNodeId(nodeId).removeFormerNodes(nodeId).build();
+        BackupRules.copy(backups, record.getNodeId(), nodeId);
+        ProjectBackup moved = record.clearGone()
+                .clearFingerprint()
+                .setNodeId(nodeId)
+                .removeFormerNodes(nodeId)
+                .build();
         List<ProjectBackup> others = backups.getProjectsList().stream()
                 .filter(each ->
                         !isAt(each, nodeId, moved.getName()) && !each.getKey().equals(moved.getKey()))

@@ -283,6 +283,7 @@ public final class Container implements CommitSource {
 
     /** Starts the container at a user's request. With AutoRemove, it is removed if the start fails. */
     public void start() {
+        freezer.awaitBriefPause();
         gate.homes().require(record());
         boolean stopped =
                 stored.status() == ContainerStatus.EXITED && record().getState().getStopRequested();
@@ -621,6 +622,7 @@ public final class Container implements CommitSource {
 
     /** Stops the container. An empty signal and a null timeout default to the container's configuration. */
     public void stop(String signal, @Nullable Duration timeout) throws InterruptedException {
+        freezer.awaitBriefPause();
         // The lock makes a stop wait for a start in progress, whose container would otherwise keep running.
         lock.lock();
         try {
@@ -812,12 +814,13 @@ public final class Container implements CommitSource {
                 || signal == SignalNames.number(stopSignal, SignalNames.TERM);
     }
 
-    /** Pauses for work that the user did not start, such as a backup. An exec process then waits instead of failing. */
+    /** Pauses for work that the user did not start, such as a backup. A start, stop or exec then waits for its end. */
     public void pauseBriefly() {
         freezer.pause(true);
     }
 
     public void pause() {
+        freezer.awaitBriefPause();
         freezer.pause(false);
     }
 

@@ -42,7 +42,7 @@ final class ContainerFreezer {
         return briefPause.getCount() > 0;
     }
 
-    /** @param brief whether an exec process waits for the end of the pause, instead of failing */
+    /** @param brief whether commands wait for the end of the pause, instead of failing or ending it */
     void pause(boolean brief) {
         freezeLock.writeLock().lock();
         stored.lock().lock();
@@ -137,7 +137,7 @@ final class ContainerFreezer {
         }
     }
 
-    private void awaitBriefPause() {
+    void awaitBriefPause() {
         try {
             if (!briefPause.await(1, TimeUnit.MINUTES)) {
                 throw EngineException.conflict("Container " + stored.id()

@@ -49,8 +49,6 @@ final class ChangeFinder {
         LIVE_PASS,
         /** A pass during which nothing writes. */
         QUIET_PASS,
-        /** Only detecting writes, for which access times do not count. */
-        WRITES,
         /** Like {@link #LIVE_PASS}, but it finds nothing unless there was a write. */
         REFRESH
     }
@@ -216,8 +214,7 @@ final class ChangeFinder {
             }
             return probe.inode() == stamp.inode()
                     && probe.changedNanos() == stamp.changedNanos()
-                    && (purpose == Purpose.WRITES
-                            || purpose == Purpose.REFRESH
+                    && (purpose == Purpose.REFRESH
                             || (probe.accessedSeconds() == stamp.accessedSeconds()
                                     && probe.accessedNanos() == stamp.accessedNanos()));
         }

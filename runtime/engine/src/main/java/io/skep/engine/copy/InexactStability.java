@@ -32,7 +32,8 @@ final class InexactStability implements TreeScanner.Stability {
      * Creates the rule for one scan. Each file has a turn in {@link #REREAD_PERIOD}, and is read if that is in the
      * span.
      *
-     * @param synced see {@link IdleTree#observe}
+     * @param synced when a completed sync of the file system began; after that, a write through a memory mapping
+     *     changes the ctime
      */
     InexactStability(
             String fileSystemType, InstantSource clock, Instant synced, Instant rereadFrom, Duration rereadSpan) {

@@ -2,6 +2,7 @@ package io.skep.engine.copy;
 
 import io.skep.engine.record.TreeChange;
 import io.skep.engine.record.TreeEntry;
+import io.skep.linux.FileStatus;
 import io.skep.linux.OpenDirectory;
 import io.skep.linux.OpenFile;
 import java.io.Closeable;
@@ -23,7 +24,20 @@ public final class TreeMirror implements Closeable {
     private final LiveStability stability;
     private final SpaceGuard space;
     private final TreeWriter writer;
+    private final Selection selection;
     private TreeManifest copied;
+
+    /** What a mirror takes of its trees. Each path starts with the name of its tree. */
+    interface Selection {
+        default boolean omits(String path) {
+            return false;
+        }
+
+        /** Returns false for a file whose copy gets only its size and metadata. */
+        default boolean takesContent(String path, FileStatus status) {
+            return true;
+        }
+    }
 
     /**
      * Creates a mirror.
@@ -33,6 +47,12 @@ public final class TreeMirror implements Closeable {
      * @param clock the host's clock, from which the kernel sets file times
      */
     public TreeMirror(SortedMap<String, Path> roots, Path directory, InstantSource clock) throws IOException {
+        this(roots, directory, clock, new Selection() {});
+    }
+
+    TreeMirror(SortedMap<String, Path> roots, Path directory, InstantSource clock, Selection selection)
+            throws IOException {
+        this.selection = selection;
         this.roots = roots;
         this.directory = directory;
         this.stability = new LiveStability(roots.values(), clock);
@@ -89,6 +109,7 @@ public final class TreeMirror implements Closeable {
             copied = next;
             try (TreeScanner scanner = new TreeScanner(
                     previous, next, directory, last ? (_, _) -> false : stability, new LocalChanges(), progress)) {
+                scanner.omit(selection::omits);
                 var _ = scanner.scan(roots, last);
             }
         }
@@ -108,7 +129,16 @@ public final class TreeMirror implements Closeable {
 
         @Override
         public boolean copy(OpenFile file, TreeEntry entry, boolean exists) throws IOException {
-            writer.copy(file, entry, exists, space);
+            if (selection.takesContent(TreePaths.decode(entry.getPath()), file.status())) {
+                writer.copy(file, entry, exists, space);
+            } else {
+                TreeEntry hollow = entry.toBuilder().setSparse(true).build();
+                accept((exists
+                                ? TreeChange.newBuilder().setPatch(hollow)
+                                : TreeChange.newBuilder().setCreate(hollow))
+                        .build());
+                writer.apply(TreeChange.newBuilder().setClose(true).build());
+            }
             return true;
         }
     }

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,6 +86,7 @@ final class TreeScanner implements Closeable {
     /** At the target's blocks of the current file: {@link #previous}, unless the file was renamed. */
     private TreeManifest.Cursor knownBlocks;
 
+    private Predicate<String> omits = _ -> false;
     private boolean trustsDirectories;
     private long emitted;
     private long bytes;
@@ -108,6 +110,11 @@ final class TreeScanner implements Closeable {
         this.progress = progress;
     }
 
+    /** Leaves some paths out of the trees. */
+    void omit(Predicate<String> paths) {
+        omits = paths;
+    }
+
     /**
      * Scans the trees and returns the digest of the manifest.
      *
@@ -129,7 +136,7 @@ final class TreeScanner implements Closeable {
         this.changed = changed;
         this.renamed = renamed;
         trustsDirectories = ChangeFinder.supports(roots.values());
-        TreeWalker.visitRoots(roots, this::visit);
+        TreeWalker.visitRoots(roots, omits, this::visit);
         while (previous.path() != null) {
             deletePrevious();
         }

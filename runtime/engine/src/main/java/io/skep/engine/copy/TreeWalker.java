@@ -28,7 +28,7 @@ final class TreeWalker {
      *
      * @param path starts with the name of the tree
      * @param budgetBytes memory for the listing, if the entry is a directory
-     * @param omits the names in it that are not part of the tree
+     * @param omits the paths below it that are not part of the tree
      */
     record Location(OpenDirectory parent, String name, String path, long budgetBytes, Predicate<String> omits) {
         Location(OpenDirectory parent, String name, String path, long budgetBytes) {
@@ -48,8 +48,14 @@ final class TreeWalker {
 
     /** Visits the roots that exist. */
     static void visitRoots(SortedMap<String, Path> roots, Visitor visitor) throws IOException {
+        visitRoots(roots, _ -> false, visitor);
+    }
+
+    /** Also leaves out some paths, each of which starts with the name of its tree. */
+    static void visitRoots(SortedMap<String, Path> roots, Predicate<String> omits, Visitor visitor) throws IOException {
         for (Map.Entry<String, Path> root : roots.entrySet()) {
             Path path = root.getValue();
+            int top = root.getKey().length() + 1;
             try (OpenDirectory parent = OpenDirectory.of(path.resolveSibling("."))) {
                 visit(
                         new Location(
@@ -57,7 +63,9 @@ final class TreeWalker {
                                 String.valueOf(path.getFileName()),
                                 root.getKey(),
                                 SortedNames.BUDGET_BYTES,
-                                name -> OwnDirectories.isIn(path, name)),
+                                below -> omits.test(below)
+                                        || (below.indexOf('/', top) < 0
+                                                && OwnDirectories.isIn(path, below.substring(top)))),
                         visitor);
             }
         }
@@ -79,9 +87,13 @@ final class TreeWalker {
             throw e;
         }
         try (opened) {
-            SortedNames names = new SortedNames(opened, directory.budgetBytes(), directory.omits());
+            SortedNames names = new SortedNames(
+                    opened, directory.budgetBytes(), name -> directory.omits().test(directory.path() + "/" + name));
             for (String name = selection.next(names); name != null; name = selection.next(names)) {
-                visit(new Location(opened, name, directory.path() + "/" + name, names.remainingBytes()), visitor);
+                visit(
+                        new Location(
+                                opened, name, directory.path() + "/" + name, names.remainingBytes(), directory.omits()),
+                        visitor);
             }
         }
     }

@@ -36,7 +36,7 @@ final class TreeWriter implements Closeable {
     private final Set<String> roots;
     private final boolean fileRoots;
     private final OpenDirectory top;
-    private final Arena arena = Arena.ofConfined();
+    private final Arena arena = Arena.ofShared();
     private final MemorySegment buffer = arena.allocate(BLOCK_BYTES);
     private final MemorySegment present = arena.allocate(BLOCK_BYTES);
     private final MemorySegment zeros = arena.allocate(BLOCK_BYTES);

@@ -9,7 +9,7 @@
  *   <li>{@link TreeSender}, {@link TreeReceiver}, {@link TreeScanner}: incremental, verified copies of volumes.
  *   <li>{@link CopyRefresher}, {@link StandbyCopy}, {@link RoundJournal}: repeated passes over several trees, with
  *       stored manifests and an atomic commit.
- *   <li>{@link TreeMirror}, {@link ChangeFinder}, {@link IdleTree}: local copies with reflinks; finds the changed
+ *   <li>{@link TreeMirror}, {@link ChangeFinder}, {@link TreeCapture}: local copies with reflinks; finds the changed
  *       files, or proves that there are none.
  * </ul>
  */

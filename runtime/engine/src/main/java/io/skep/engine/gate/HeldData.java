@@ -106,25 +106,41 @@ public final class HeldData {
 
     /** Returns whether a hold applies to a container. One that mounts a directory above the data sees the new data. */
     public boolean covers(DataHolds.Hold hold, ContainerRecord container) {
+        List<Path> sources = hold.getSourcesList().stream()
+                .map(source -> locations.of(source).path())
+                .toList();
+        List<Path> holes = hold.getHolesList().stream().map(Path::of).toList();
         return (hold.getWhole()
                         && !Writers.isTask(container)
                         && hold.getProject().equals(projectOf(container)))
                 || container.getMountsList().stream()
                         .filter(mount ->
                                 Writers.isVolume(mount) || mount.getType().equals("bind"))
-                        .anyMatch(mount -> hold.getSourcesList().stream()
-                                .anyMatch(source -> locations
-                                        .of(mount, "")
-                                        .path()
-                                        .startsWith(locations.of(source).path())));
+                        .map(mount -> locations.of(mount, "").path())
+                        .anyMatch(path -> sources.stream()
+                                .anyMatch(source -> path.startsWith(source)
+                                        && holes.stream()
+                                                .noneMatch(hole -> path.startsWith(hole) && !source.startsWith(hole))));
+    }
+
+    /** Returns a host path without symbolic links, or as it is spelled if its file server hangs. */
+    public Path realPath(String hostPath) {
+        return locations.of(hostPath).path();
+    }
+
+    /** Returns whether a container can write to one of some real paths, or to a part of one. */
+    public boolean mayWrite(ContainerRecord container, List<Path> paths) {
+        return container.getMountsList().stream()
+                .filter(mount -> mount.getWritable()
+                        && (Writers.isVolume(mount) || mount.getType().equals("bind")))
+                .map(mount -> locations.of(mount, "").path())
+                .anyMatch(place -> paths.stream().anyMatch(path -> path.startsWith(place) || place.startsWith(path)));
     }
 
     /** Returns the name under which a container is held: that of its Compose project, or else its own. */
     public static String projectOf(ContainerRecord container) {
         Map<String, String> labels = container.getConfig().getLabelsMap();
-        return labels.containsKey(ProjectMember.ONE_OFF) || labels.containsKey(ProjectMember.NUMBER)
-                ? labels.getOrDefault(ProjectMember.PROJECT, "")
-                : container.getName();
+        return ProjectMember.projectOf(labels).orElse(container.getName());
     }
 
     List<StartRefusal> checkCreation(ContainerRecord container) {

@@ -169,7 +169,7 @@ public final class Volumes {
     }
 
     /** Returns whether a volume only holds a read-only tree of shipped files, and so is removed when it is unused. */
-    boolean isCache(String name) {
+    public boolean isCache(String name) {
         Volume volume = byName.get(name);
         return volume != null
                 && VolumeGeneration.appliesTo(volume)

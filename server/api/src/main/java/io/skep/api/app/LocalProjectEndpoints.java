@@ -10,6 +10,7 @@ import io.skep.operations.EngineProvider;
 import io.skep.operations.project.LocalProjectBackups;
 import io.skep.operations.project.ProjectJournals;
 import io.skep.wire.DrillOrder;
+import io.skep.wire.InventoryOrder;
 import io.skep.wire.ProjectBackupOrder;
 import io.skep.wire.ProjectRestoreOrder;
 import java.util.Map;
@@ -20,6 +21,11 @@ public final class LocalProjectEndpoints {
 
     /** Adds the requests of the managers. */
     public static void addToNode(Router router, LocalProjectBackups projects) {
+        router.add(
+                AppBackupCalls.INVENTORY,
+                Router.InputMode.WHOLE,
+                call -> bytes(
+                        projects.inventory(InventoryOrder.parseFrom(call.raw().body()))));
         router.add(
                 AppBackupCalls.SAVE_PROJECT,
                 Router.InputMode.WHOLE,

@@ -234,6 +234,8 @@ public final class RoutePermissions {
                 "POST /skep/backup",
                 "POST /skep/backup/run",
                 "POST /skep/backup/accept",
+                "GET /skep/backup/inventory",
+                "POST /skep/backup/rules",
                 "POST /skep/backup/cancel",
                 "POST /skep/backup/check",
                 "GET /skep/backup/snapshots",

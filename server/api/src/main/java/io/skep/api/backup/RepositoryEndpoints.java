@@ -20,10 +20,13 @@ import io.skep.apitypes.backup.StateFetchRequest;
 import io.skep.apitypes.backup.VolumeRestorePreview;
 import io.skep.apitypes.backup.VolumeRestoreReport;
 import io.skep.backup.app.AppCoverage;
+import io.skep.backup.app.NamedBackups;
+import io.skep.backup.app.NodeApp;
 import io.skep.backup.app.RecipeSnapshots;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.mount.MountStatus;
 import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.restic.ResticLocation;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.BackupRun;
@@ -38,14 +41,16 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.Rehearsal;
-import io.skep.control.project.Project;
 import io.skep.control.project.ProjectBackups;
 import io.skep.engine.Engine;
+import io.skep.engine.file.HostMounts;
+import io.skep.engine.volume.HostPath;
 import io.skep.node.SwarmNode;
 import io.skep.operations.ClusterProvider;
 import io.skep.operations.EngineProvider;
 import io.skep.operations.ObjectLookup;
 import io.skep.operations.backup.AppRestorer;
+import io.skep.operations.backup.BackupSelection;
 import io.skep.operations.backup.DirectoryRestorer;
 import io.skep.operations.backup.ImageRestorer;
 import io.skep.operations.backup.ManagerBackupCluster;
@@ -63,6 +68,8 @@ import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -103,6 +110,11 @@ public final class RepositoryEndpoints {
                 call -> new BackupAcceptance(cluster()
                         .execute(
                                 UpdateBackups.newBuilder().setAccept(call.body().volume()))));
+        add(router, BackupRoutes.INVENTORY, _ -> new BackupSelection(cluster()).inventory());
+        add(router, BackupRoutes.SET_RULE, call -> {
+            new BackupSelection(cluster()).setRule(call.body());
+            return None.NONE;
+        });
         add(router, BackupRoutes.CHECK, _ -> check());
         add(router, BackupRoutes.SNAPSHOTS, _ -> listSnapshots());
         router.add(
@@ -181,22 +193,36 @@ public final class RepositoryEndpoints {
         BackupSettingsJson.readPolicy(in, settings);
         boolean created = false;
         List<String> warnings = new ArrayList<>();
+        UpdateBackups.Builder change = UpdateBackups.newBuilder();
         if (in.repository() != null) {
             BackupRepository repository = RepositoryAccesses.repository(in.repository()).toBuilder()
                     .setReadOnly(Rehearsal.isActive(cluster.localState()))
                     .build();
             RepositorySetup setup = new RepositorySetup(directories);
+            requireMounted(repository.getLocation());
             RepositorySetup.Prepared prepared = setup.prepare(repository, settings.getRepository());
+            boolean another = !prepared.forNodes()
+                    .getKeyId()
+                    .equals(settings.getRepository().getKeyId());
             settings.setPassword(repository.getPassword()).setRepository(prepared.forNodes());
             created = prepared.created();
+            if (another && !created) {
+                change.addAllKnownProjects(setup.knownProjects(
+                        settings.build(),
+                        Lookups.requireCluster(cluster.localState()).getId()));
+            }
             if (setup.isOnDataDisk(repository)) {
                 warnings.add(repository.getLocation() + " is on the same disk as this node's data, and would be lost"
                         + " with it; mount another disk there, or use SFTP or S3");
             }
+            if (repository.getLocation().contains(".backblazeb2.com")) {
+                warnings.add(
+                        "Backblaze B2 keeps deleted files, so the repository would only grow; set the bucket's lifecycle to \"Keep only the last version of the file\"");
+            }
         } else if (!current.hasSettings()) {
             throw new ApiException(400, "no backup repository is configured yet; name one with --repository");
         }
-        var _ = cluster.execute(UpdateBackups.newBuilder().setSettings(settings));
+        var _ = cluster.execute(change.setSettings(settings));
         return status(cluster.localState(), created, warnings);
     }
 
@@ -215,7 +241,7 @@ public final class RepositoryEndpoints {
                 ifConfigured.apply(settings.getIntervalSeconds()),
                 ifConfigured.apply(settings.getOffsetSeconds()),
                 ifConfigured.apply(BackupStatus.checkIntervalSeconds(settings)),
-                ifConfigured.apply(settings.getDrillIntervalSeconds()),
+                ifConfigured.apply(BackupStatus.drillIntervalSeconds(settings)),
                 ifConfigured.apply(settings.getKeepLast()),
                 ifConfigured.apply(settings.getKeepDaily()),
                 ifConfigured.apply(settings.getKeepWeekly()),
@@ -239,7 +265,7 @@ public final class RepositoryEndpoints {
 
     private static List<String> warnings(List<MountStatus> mounts) {
         List<String> unprotected = mounts.stream()
-                .filter(MountStatus::isUnprotected)
+                .filter(MountStatus::isMissed)
                 .map(mount -> mount.serviceName() + ":" + mount.target())
                 .distinct()
                 .toList();
@@ -252,8 +278,8 @@ public final class RepositoryEndpoints {
         VolumeRecord volume = state.volumes().get(step.volume());
         BackupVerdict verdict = volume != null
                 ? BackupRecords.verdict(volume)
-                : Stream.ofNullable(step.project())
-                        .flatMap(project -> ProjectBackups.of(state, project).stream())
+                : Stream.ofNullable(step.app())
+                        .flatMap(app -> app.record(state).stream())
                         .flatMap(record -> record.getDataList().stream())
                         .map(data -> data.getReview().getVerdict())
                         .filter(each -> !each.getSuspicion().isEmpty() || each.getOldDump())
@@ -289,39 +315,23 @@ public final class RepositoryEndpoints {
                         .filter(step -> !step.kind().equals(BackupStatus.CHECK))
                         .toList();
         BackupRun run = new BackupRun(cluster, directories);
-        List<BackupRunner.Result> results = volumes.isEmpty()
-                ? run.withProjects(BackupStatus.projects(steps))
-                        .run(BackupStatus.volumes(steps), BackupStatus.kinds(steps))
-                : run.withProjects(volumes.stream()
-                                .flatMap(name -> projectsNamed(state, name).stream())
-                                .distinct()
-                                .toList())
-                        .run(
-                                volumes.stream()
-                                        .filter(name ->
-                                                projectsNamed(state, name).isEmpty())
-                                        .distinct()
-                                        .toList(),
-                                List.of());
-        List<String> warnings = new ArrayList<>(run.warnings());
+        List<BackupRunner.Result> results = new ArrayList<>();
         if (volumes.isEmpty()) {
-            warnings.addAll(warnings(MountCoverage.of(cluster.localState())));
+            results.addAll(
+                    run.withApps(NodeApp.known(state)).run(BackupStatus.volumes(steps), BackupStatus.kinds(steps)));
+            AppCoverage.unsaved(cluster.localState())
+                    .forEach((step, error) -> results.add(new BackupRunner.Result(step, "", error)));
+        } else {
+            NamedBackups named = NamedBackups.of(state, volumes);
+            results.addAll(run.withApps(named.apps())
+                    .run(named.volumes(), named.needsState() ? BackupStatus.kinds(steps) : List.of()));
         }
+        List<String> warnings = run.warnings();
         return new BackupRunReport(
                 results.stream()
                         .map(result -> new BackupRunReport.Step(result.step(), result.snapshot(), result.error()))
                         .toList(),
                 warnings);
-    }
-
-    /** A volume's name comes first. The data of a project stands for all of it. */
-    private static List<Project> projectsNamed(ClusterState state, String name) {
-        return state.volumes().get(name) != null
-                ? List.of()
-                : ProjectBackups.findData(state, name)
-                        .flatMap(data -> ProjectBackups.project(state, data.project()))
-                        .map(List::of)
-                        .orElseGet(() -> Project.named(state, name));
     }
 
     private None cancel(String volume) {
@@ -414,7 +424,7 @@ public final class RepositoryEndpoints {
                 ? ""
                 : ObjectLookup.findReadyNode(cluster.read(), in.node()).getId();
         // Chosen before the wait, because a backup that ends meanwhile may have the damage that is to be repaired.
-        ResticSnapshot snapshot = runner.find(ResticSnapshot.volumeTag(name), in.cluster(), at);
+        ResticSnapshot snapshot = runner.findSound(ResticSnapshot.volumeTag(name), in.cluster(), at);
         BackupRunner.Restored restored = runner.restoreVolume(
                 name, current -> target(current, name, chosen).getId(), snapshot);
         ClusterState state = restored.before();
@@ -453,7 +463,7 @@ public final class RepositoryEndpoints {
         if (!query.at().isEmpty()) {
             BackupRunner runner = new BackupRunner(cluster(), directories);
             try {
-                ResticSnapshot snapshot = runner.find(
+                ResticSnapshot snapshot = runner.findSound(
                         ResticSnapshot.volumeTag(name),
                         query.cluster(),
                         query.at().equals("latest") ? null : at(query.at()));
@@ -477,5 +487,22 @@ public final class RepositoryEndpoints {
             throw new ApiException(400, "volume " + name + " has no owner that is ready; choose a node with --to");
         }
         return owner;
+    }
+
+    /**
+     * Refuses a directory on a disk that the host declares and has not mounted, which would end up on the root disk.
+     */
+    private static void requireMounted(String location) throws IOException {
+        if (ResticLocation.isDirectory(location)) {
+            Path real = HostPath.resolve(Path.of(location));
+            // This also triggers an automount.
+            var _ = Files.exists(real.resolve("."));
+            for (Path declared : HostPath.declaredMountPoints()) {
+                if (real.startsWith(declared) && !HostMounts.isMounted(declared)) {
+                    throw new IOException("the file system at " + declared
+                            + " is not mounted, so the repository would be on another disk; mount it");
+                }
+            }
+        }
     }
 }

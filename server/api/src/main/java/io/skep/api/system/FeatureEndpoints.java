@@ -6,6 +6,7 @@ import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.common.SupportedReleases;
 import io.skep.node.SwarmNode;
 import io.skep.operations.ClusterProvider;
+import io.skep.wire.NodeRole;
 
 /** Reports the feature level that all managers support, so that a client can avoid what they would reject. */
 public final class FeatureEndpoints {
@@ -17,9 +18,14 @@ public final class FeatureEndpoints {
 
     public void addTo(Router router) {
         router.add(ClusterRoutes.FEATURES, _ -> {
-            var _ = new ClusterProvider(node).cluster();
-            // Every supported release has this level, and no other can be a manager.
-            return new ClusterFeatures(SupportedReleases.OLDEST_LEVEL);
+            return new ClusterFeatures(new ClusterProvider(node)
+                    .cluster().localState().nodes().values().stream()
+                            .filter(each -> each.getRole() == NodeRole.MANAGER)
+                            .mapToInt(each -> Math.max(
+                                    SupportedReleases.OLDEST_LEVEL,
+                                    each.getDescription().getFeatureLevel()))
+                            .min()
+                            .orElse(SupportedReleases.OLDEST_LEVEL));
         });
     }
 }

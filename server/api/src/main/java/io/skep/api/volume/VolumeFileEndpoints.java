@@ -187,7 +187,7 @@ public final class VolumeFileEndpoints {
     }
 
     private ResticFiles open(ClusterState state, ResticSnapshot snapshot) throws IOException, InterruptedException {
-        return new ResticFiles(BackupRunner.settings(state).getRepository(), directories, snapshot.id());
+        return new ResticFiles(BackupRunner.settings(state).getRepository(), directories, snapshot.reference());
     }
 
     private BackupFileFinder finder(ClusterState state) {
@@ -289,8 +289,8 @@ public final class VolumeFileEndpoints {
         VolumeRecord before = state.volumes().get(name);
         Node node = nodeWithData(state, name);
         LocalFileQuery place = locate(file, state, name);
-        LocalFileQuery query =
-                place.withSnapshot(snapshot.id()).withDisk(ExpectedPaths.mountPoint(state, place.bind(), node.getId()));
+        LocalFileQuery query = place.withSnapshot(snapshot.reference())
+                .withDisk(ExpectedPaths.mountPoint(state, place.bind(), node.getId()));
         FormerVersion former = new LeasedNodeCall(clusterProvider.cluster(), lease, node)
                 .run(() -> replace(state, node, name, query), Requester.current()::isGone);
         lease.requireActive();

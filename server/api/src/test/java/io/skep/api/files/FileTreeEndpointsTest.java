@@ -282,6 +282,6 @@ class FileTreeEndpointsTest {
     @Test
     void theClientOfThePreviousReleaseFindsItsLevel() {
         assertThat(text(send(router, "GET", "/skep/features", ByteString.EMPTY)))
-                .isEqualTo("200 {\"Level\":8}");
+                .isEqualTo("200 {\"Level\":9}");
     }
 }

@@ -6,14 +6,21 @@ import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.backup.content.BackupWarnings;
+import io.skep.backup.mount.MountCoverage;
+import io.skep.backup.mount.MountStatus;
 import io.skep.common.label.StackLabels;
 import io.skep.common.text.ShellWords;
+import io.skep.common.volume.MountLabels;
+import io.skep.control.model.DumpFailure;
+import io.skep.control.project.Project;
 import io.skep.control.project.ProjectBackups;
+import io.skep.control.project.ProjectPolicy;
 import io.skep.store.ClusterState;
 import io.skep.wire.AppBackup;
 import io.skep.wire.Cluster;
 import io.skep.wire.DrillRecord;
 import io.skep.wire.ProjectBackup;
+import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +29,19 @@ import java.util.Map;
 /** What an administrator should know about the content of the projects' backups, and about all drills. */
 public final class AppBackupFindings {
     private AppBackupFindings() {}
+
+    /** Returns whether any app writes to a volume or a host path. */
+    public static boolean hasData(ClusterState state) {
+        return state.volumes().values().stream().anyMatch(volume -> volume.getData() != VolumeRecord.Data.NEW)
+                || Project.all(state).stream()
+                        .flatMap(project -> project.containers().stream())
+                        .flatMap(container -> container.getMountsList().stream())
+                        .anyMatch(mount -> mount.getWritable()
+                                && (mount.getType().equals("volume")
+                                        || (mount.getType().equals("bind")
+                                                && !MountLabels.isSystemPath(mount.getSource()))))
+                || MountCoverage.of(state).stream().anyMatch(MountStatus::isUnprotected);
+    }
 
     public static List<Finding> of(ClusterState state) {
         Cluster cluster = state.cluster();
@@ -35,14 +55,22 @@ public final class AppBackupFindings {
             AppSaver.apps(state).keySet().forEach(stack -> apps.put(stack, StackLabels.appName(stack)));
         }
         ProjectBackups.Names names = new ProjectBackups.Names(state);
-        for (ProjectBackup record : ProjectBackups.all(state)) {
-            if (ProjectBackups.project(state, record)
-                    .filter(project -> ProjectBackups.covers(state, project))
-                    .isEmpty()) {
+        for (NodeApp app : NodeApp.known(state)) {
+            if (!app.isCovered(state)) {
+                findings.add(new Finding(
+                                FindingCode.MOUNT_NOT_BACKED_UP,
+                                Severity.WARNING,
+                                Subject.CLUSTER,
+                                app.title() + " is not backed up, because its node is not approved",
+                                List.of(),
+                                List.of(new Hint(
+                                        "approve the node, which gives it the repository's key",
+                                        ProjectPolicy.APPROVED.command(app.node()))))
+                        .withKey(app.title()));
                 continue;
             }
-            String name = ProjectBackups.qualifiedName(state, record);
-            apps.put(record.getKey(), name);
+            ProjectBackup record = app.record(state).orElse(ProjectBackup.getDefaultInstance());
+            apps.put(record.getKey(), ProjectBackups.qualifiedName(state, record));
             ProjectBackups.data(record)
                     .filter(data -> !data.saved()
                             .getReview()
@@ -52,15 +80,27 @@ public final class AppBackupFindings {
                     .forEach(
                             data -> BackupWarnings.finding(data.asVolume(names)).ifPresent(findings::add));
             record.getOmissionsList().stream()
-                    .filter(AppBackup.Omission::getBlocksStart)
+                    .filter(AppBackup.Omission::getMissing)
                     .limit(1)
                     .forEach(omission -> findings.add(new Finding(
                                     FindingCode.MOUNT_NOT_BACKED_UP,
+                                    Severity.WARNING,
+                                    Subject.CLUSTER,
+                                    "the backup of " + app.title() + " lacks "
+                                            + DumpFailure.withoutOutput(omission.getText()),
+                                    List.of(),
+                                    List.of(new Hint("see all that is left out", "skep backup status")))
+                            .withKey("project " + record.getKey())));
+            record.getOmissionsList().stream()
+                    .filter(AppBackup.Omission::getUnmatched)
+                    .limit(1)
+                    .forEach(omission -> findings.add(new Finding(
+                                    FindingCode.BACKUP_LABEL_UNMATCHED,
                                     Severity.NOTICE,
                                     Subject.CLUSTER,
-                                    "the backup of project " + name + " lacks " + omission.getText(),
+                                    app.title() + ": " + omission.getText(),
                                     List.of(),
-                                    List.of(new Hint("see \"skep backup apps\" for all that is left out", "")))
+                                    List.of(new Hint("correct the label, and recreate the container", "")))
                             .withKey("project " + record.getKey())));
         }
         for (DrillRecord drill : cluster.getBackups().getDrillsList()) {

@@ -5,7 +5,9 @@ import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.wire.AppBackup;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
+import io.skep.wire.InventoryOrder;
 import io.skep.wire.Node;
+import io.skep.wire.NodeInventory;
 import io.skep.wire.ProjectBackupOrder;
 import io.skep.wire.ProjectRecipe;
 import io.skep.wire.ProjectRestoreOrder;
@@ -26,7 +28,9 @@ public interface AppNodes {
     /** Writes an archive of an image to a file, unless that would fill the disk. */
     void exportImage(Node node, AppBackup.Image image, Path file) throws IOException, InterruptedException;
 
-    /** Has a node back up a project's data and images, and returns the recipe. It has no time limit. */
+    NodeInventory inventory(Node node, InventoryOrder order) throws IOException, InterruptedException;
+
+    /** Has a node back up an app's data and images, and returns the recipe. It has no time limit. */
     ProjectRecipe saveProject(Node node, ProjectBackupOrder order) throws IOException, InterruptedException;
 
     AppRestoreReport.Outcome restoreProject(Node node, ProjectRestoreOrder order)

@@ -97,7 +97,8 @@ public final class AppSaver {
                     .distinct()
                     .toList()) {
                 try {
-                    if (!survey.isPullable(reference)) {
+                    // Only a node that runs Skep can supply an image, and the cluster registry has a step of its own.
+                    if (!survey.isPullable(reference) || survey.copy(reference).isPresent()) {
                         app.addImages(saveImage(reference, survey, before));
                     }
                 } catch (IOException e) {
@@ -175,11 +176,11 @@ public final class AppSaver {
         new TreeMap<>(saved.getFailuresMap()).forEach((path, reason) -> omit(app, path + ": " + reason, false));
     }
 
-    private static void omit(AppBackup.Builder app, String text, boolean blocksStart) {
+    private static void omit(AppBackup.Builder app, String text, boolean missing) {
         if (app.getOmissionsCount() < OMISSIONS_MAX) {
             app.addOmissionsBuilder()
                     .setText(text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX)))
-                    .setBlocksStart(blocksStart);
+                    .setMissing(missing);
         } else if (app.getOmissionsCount() == OMISSIONS_MAX) {
             app.addOmissionsBuilder().setText("more images or files, which are listed once these are fixed");
         }

@@ -30,6 +30,13 @@ public final class AppSnapshots {
         return IMAGE + digest;
     }
 
+    /** Returns the digest of the image that a snapshot has. */
+    public static Optional<String> digest(ResticSnapshot snapshot) {
+        return Optional.of(snapshot.tag())
+                .filter(tag -> tag.startsWith(IMAGE))
+                .map(tag -> tag.substring(IMAGE.length()));
+    }
+
     /** Returns the newest snapshot of an image. */
     public static Optional<ResticSnapshot> findImage(List<ResticSnapshot> all, String digest) {
         return all.reversed().stream()

@@ -52,6 +52,14 @@ public final class AppVolumes {
                 .toList();
     }
 
+    /** Returns the volumes of an app that a complete run saves. */
+    List<VolumeRecord> scheduled(String app) {
+        return byApp.getOrDefault(app, List.of()).stream()
+                .filter(labels::isScheduled)
+                .sorted(Comparator.comparing(VolumeRecord::getName))
+                .toList();
+    }
+
     /** Returns the other volumes that can be paused together with one, sorted. */
     public List<String> companions(String name) {
         VolumeRecord volume = state.volumes().get(name);
@@ -68,6 +76,11 @@ public final class AppVolumes {
                 .toList();
     }
 
+    /** Returns the apps whose other data is captured together with a volume. */
+    public List<String> sharingMoment(VolumeRecord volume) {
+        return canJoin(volume) ? apps(volume) : List.of();
+    }
+
     /** A backup that has failed may hang again, and would take its group with it. */
     private boolean canJoin(VolumeRecord volume) {
         return choice(volume).isEmpty() && volume.getBackupError().isEmpty() && !VolumeJobs.isActive(volume);
@@ -75,11 +88,10 @@ public final class AppVolumes {
 
     /** Returns how the owner has chosen a backup of its own for a volume, or an empty string. */
     private String choice(VolumeRecord volume) {
-        if (!labels.dumpServices(volume).isEmpty()) {
-            return "volume " + volume.getName() + " has a dump command";
-        }
         String mode = labels.mode(volume);
-        return mode.equals("pause") ? "" : "volume " + volume.getName() + " has " + SkepLabel.BACKUP.key() + "=" + mode;
+        return mode.equals("pause") || mode.equals("stop")
+                ? ""
+                : "volume " + volume.getName() + " has " + SkepLabel.BACKUP.key() + "=" + mode;
     }
 
     /** Returns why the latest backups of an app's volumes are not of one moment, or an empty string. */

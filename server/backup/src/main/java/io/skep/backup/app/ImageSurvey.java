@@ -23,7 +23,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Which images of some services no registry has, and which node can supply each. */
+/** Which node can supply each image of some services, and which of them a registry has. */
 public final class ImageSurvey {
     private static final int TASK_NODES_MAX = 3;
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
@@ -82,7 +82,8 @@ public final class ImageSurvey {
                         : ImageCopies.isTrustedWorker(state, node));
         if (answer.pullable()) {
             pullable.add(reference);
-        } else if (counts && DIGEST.matcher(answer.digest()).matches()) {
+        }
+        if (counts && DIGEST.matcher(answer.digest()).matches()) {
             AppBackup.Image image = AppBackup.Image.newBuilder()
                     .setReference(reference)
                     .setDigest(answer.digest())

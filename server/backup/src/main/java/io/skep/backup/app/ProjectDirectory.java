@@ -3,6 +3,7 @@ package io.skep.backup.app;
 import io.skep.apitypes.backup.AppBackupCalls;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.stack.StackFiles;
+import io.skep.common.container.SavedApps;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.MountLabels;
@@ -13,6 +14,7 @@ import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.deployment.update.StackHistory;
 import io.skep.control.deployment.update.StackSources;
 import io.skep.control.model.Nodes;
+import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.wire.AppBackup;
 import io.skep.wire.Mount;
@@ -108,6 +110,12 @@ public record ProjectDirectory(Node node, String path, List<String> binds, AppBa
 
     static boolean isCovered(ClusterState state, AppBackup.Directory saved, String path) {
         return saved.getBindsList().contains(path)
+                || ProjectBackups.all(state).stream()
+                        .anyMatch(record -> SavedApps.isStack(record.getName())
+                                && record.getDirectory().equals(saved.getPath())
+                                && MountLabels.isWithin(path, saved.getPath())
+                                && record.getOmissionsList().stream()
+                                        .noneMatch(omission -> MountLabels.overlap(omission.getSource(), path)))
                 || state.volumes().values().stream()
                         .anyMatch(volume -> MountLabels.isWithin(path, volume.getHostPath()));
     }

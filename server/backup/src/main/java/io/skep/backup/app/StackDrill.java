@@ -1,5 +1,6 @@
 package io.skep.backup.app;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.MountData;
@@ -7,6 +8,7 @@ import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.network.proxy.ProbeLabel;
 import io.skep.control.service.dependency.ServiceStages;
 import io.skep.store.ClusterState;
 import io.skep.wire.AppBackup;
@@ -24,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Turns a stack of a saved cluster state into the order for its drill. A pure function of that state. */
@@ -117,6 +120,12 @@ public final class StackDrill {
                 .map(PortConfig::getTargetPort)
                 .distinct()
                 .forEach(member::addPorts);
+        member.putAllHttpPaths(ProbeLabel.pathsByTarget(
+                spec.getAnnotations().getLabelsOrDefault(SkepLabel.PROBE.key(), ""),
+                spec.getEndpoint().getPortsList().stream()
+                        .filter(port -> port.getProtocol() == PortConfig.Protocol.TCP)
+                        .collect(Collectors.toMap(
+                                PortConfig::getPublishedPort, PortConfig::getTargetPort, (first, _) -> first))));
         return member.build();
     }
 

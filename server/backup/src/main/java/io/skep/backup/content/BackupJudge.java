@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Compares the data of one backup with the last sound snapshot of its volume. It runs on the volume's node. */
+/** Compares the data of one backup with the last sound snapshot of its volume. */
 public final class BackupJudge {
     private static final Logger LOG = LoggerFactory.getLogger(BackupJudge.class);
     private static final int UNMEASURED_MAX = 10;
@@ -100,11 +100,12 @@ public final class BackupJudge {
         return baseline == null ? new Size(0, 0, Map.of()) : baseline.size();
     }
 
-    private ContentCounter counter() {
+    public ContentCounter counter() {
         return new ContentCounter(dump, before().dumps().keySet());
     }
 
-    private SnapshotFacts facts(Size size) {
+    /** Judges what a node has counted. */
+    public SnapshotFacts facts(Size size) {
         String suspicion = suspicion(before(), size);
         // A volume that grows again may not have its data back, so only the owner releases these.
         List<String> kept = new ArrayList<>(series.kept());

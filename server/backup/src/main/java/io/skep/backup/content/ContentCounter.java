@@ -3,6 +3,7 @@ package io.skep.backup.content;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.SnapshotFacts;
 import io.skep.common.volume.OldData;
+import io.skep.linux.FileStatus;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -57,7 +58,7 @@ public final class ContentCounter implements Restic.FileConsumer {
      * @param run null if no dump command ran
      * @param known the dumps of an earlier snapshot
      */
-    ContentCounter(@Nullable DumpRun run, Set<String> known) {
+    public ContentCounter(@Nullable DumpRun run, Set<String> known) {
         this.run = run;
         this.known = known;
     }
@@ -85,7 +86,8 @@ public final class ContentCounter implements Restic.FileConsumer {
     @Override
     public void accept(String path, long size, Instant modified) {
         // Old data must not hide that the app's own has vanished.
-        if (Stream.of(path.split("/", -1)).anyMatch(name -> name.startsWith(".skep-") || OldData.isName(name))) {
+        if (path.contains("-")
+                && Stream.of(path.split("/", -1)).anyMatch(name -> name.startsWith(".skep-") || OldData.isName(name))) {
             return;
         }
         files++;
@@ -107,12 +109,20 @@ public final class ContentCounter implements Restic.FileConsumer {
         }
     }
 
-    SnapshotFacts.Size size() {
+    public SnapshotFacts.Size size() {
         return new SnapshotFacts.Size(files, bytes, dumps.isEmpty() && written == 1 ? lastWritten : dumps);
     }
 
+    /** Counts the entries of a walk. */
+    public boolean visit(String path, FileStatus status) {
+        if (status.isRegularFile()) {
+            accept(path, status.sizeBytes(), status.modified());
+        }
+        return true;
+    }
+
     /** Counts a directory or a single file. */
-    SnapshotFacts.Size walk(Path data) throws IOException, InterruptedException {
+    public SnapshotFacts.Size walk(Path data) throws IOException, InterruptedException {
         Files.walkFileTree(data, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {

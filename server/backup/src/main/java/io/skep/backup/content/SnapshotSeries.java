@@ -7,6 +7,7 @@ import io.skep.store.ClusterState;
 import io.skep.wire.BackupReview;
 import io.skep.wire.RejectedData;
 import io.skep.wire.VolumeRecord;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -51,6 +52,22 @@ public record SnapshotSeries(List<ResticSnapshot> snapshots, String uid, BackupR
     /** Whether a snapshot is neither suspect nor rejected. */
     public boolean isSound(ResticSnapshot snapshot) {
         return !isSuspect(snapshot) && rejection(snapshot).isEmpty();
+    }
+
+    /** Says why the newest snapshot is not the one to restore, if it is unsound. */
+    public Optional<String> passedOver(ResticSnapshot chosen) {
+        return snapshots.reversed().stream()
+                .limit(1)
+                .filter(newest -> !newest.equals(chosen) && !isSound(newest))
+                .findFirst()
+                .map(newest -> passedOver(
+                        newest, isSuspect(newest) ? newest.facts().suspicion() : "has data that was rolled back"));
+    }
+
+    /** Returns the warning about a newer backup, with a reason that completes "which". */
+    public static String passedOver(ResticSnapshot newer, String reason) {
+        return "this is not the newest backup: it passes over that of "
+                + newer.time().truncatedTo(ChronoUnit.SECONDS) + ", which " + reason;
     }
 
     /** Returns the rollback that has replaced the data of a snapshot. */

@@ -2,6 +2,7 @@ package io.skep.backup.mount;
 
 import io.skep.apitypes.backup.BackupOverview.Protection;
 import io.skep.apitypes.finding.Hint;
+import io.skep.common.container.SavedApps;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.text.ShellWords;
 import io.skep.common.volume.MountLabels;
@@ -10,19 +11,24 @@ import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.pin.UnpinnedBackups;
 import io.skep.control.data.volume.BackupLabels;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.project.ProjectBackups;
+import io.skep.control.project.ProjectPolicy;
 import io.skep.control.service.orchestrator.TaskFreshness;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.AnonymousVolume;
 import io.skep.wire.Cluster;
 import io.skep.wire.Mount;
+import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -82,6 +88,28 @@ public final class MountCoverage {
                 .distinct()
                 .sorted()
                 .toList();
+    }
+
+    /** Returns whether the nodes that have run a service, or else all that could, back up all their data. */
+    public static boolean isOnCoveredNodes(ClusterState state, Service service) {
+        Cluster cluster = state.cluster();
+        Collection<Node> nodes = nodes(state, service).findAny().isPresent()
+                ? nodes(state, service).toList()
+                : state.nodes().values();
+        return cluster != null
+                && cluster.getBackups().hasSettings()
+                && !nodes.isEmpty()
+                && nodes.stream()
+                        .allMatch(node ->
+                                NodeCapabilities.isSkep(node) && ProjectBackups.covers(state, node, SavedApps.NODE));
+    }
+
+    /** Returns the nodes on which a service has or had tasks. */
+    public static Stream<Node> nodes(ClusterState state, Service service) {
+        return state.tasksOfService(service.getId()).stream()
+                .map(Task::getNodeId)
+                .distinct()
+                .flatMap(id -> Stream.ofNullable(state.nodes().get(id)));
     }
 
     private static Stream<AnonymousVolume> discarded(ClusterState state, Service service, Task task) {
@@ -177,7 +205,7 @@ public final class MountCoverage {
             add(target, source, Protection.BACKED_UP, "once it has data");
         } else {
             Hint run = new Hint("back it up now", "skep backup run " + ShellWords.quote(volume.getName()));
-            add(target, source, Protection.UNPROTECTED, "it has no backup yet", run);
+            add(target, source, Protection.UNPROTECTED, MountStatus.NOT_YET, run);
         }
     }
 
@@ -252,12 +280,29 @@ public final class MountCoverage {
             add(target, source, Protection.BACKED_UP_ELSEWHERE, "by the service's label");
             return;
         }
+        if (state.volumes().get(source.replaceFirst("^volume ", "")) == null && isOnCoveredNodes(state, service)) {
+            // What such a node fails to save, its backup of the app reports.
+            add(target, source, Protection.BACKED_UP, "with the other data of its node");
+            return;
+        }
         boolean windows = MountLabels.isWindowsPath(target);
         List<Hint> all = new ArrayList<>(windows ? List.of() : fixes);
+        List<Node> unapproved = nodes(state, service)
+                .filter(node -> NodeCapabilities.isSkep(node) && !ProjectBackups.covers(state, node, SavedApps.NODE))
+                .toList();
+        unapproved.forEach(node ->
+                all.addFirst(new Hint("let its node back up all its data", ProjectPolicy.APPROVED.command(node))));
         all.add(hints.declareBackedUpElsewhere(target));
         all.add(hints.declareDisposable(target));
-        mounts.add(
-                new MountStatus(service, target, source, Protection.UNPROTECTED, windows ? ON_WINDOWS : reason, all));
+        mounts.add(new MountStatus(
+                service,
+                target,
+                source,
+                Protection.UNPROTECTED,
+                windows
+                        ? ON_WINDOWS
+                        : reason + (unapproved.isEmpty() ? "" : ", and its node is not approved for backups"),
+                all));
     }
 
     private void add(String target, String source, Protection protection, String reason, Hint... fixes) {

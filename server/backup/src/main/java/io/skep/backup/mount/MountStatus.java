@@ -15,8 +15,15 @@ import java.util.List;
  */
 public record MountStatus(
         Service service, String target, String source, Protection protection, String reason, List<Hint> hints) {
+    static final String NOT_YET = "it has no backup yet";
+
     public String serviceName() {
         return DisplayFormat.serviceName(service);
+    }
+
+    /** Returns whether no run would save it. */
+    public boolean isMissed() {
+        return isUnprotected() && !reason.equals(NOT_YET);
     }
 
     public boolean isUnprotected() {

@@ -5,6 +5,7 @@ import io.skep.common.json.JsonTree;
 import io.skep.common.json.JsonView;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.AvailableMemory;
+import io.skep.linux.PathSelection;
 import io.skep.wire.BackupRepository;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -56,6 +57,10 @@ public final class Restic implements AutoCloseable {
     private static final Set<String> READING_COMMANDS = Set.of("cat", "dump", "ls", "restore", "snapshots", "stats");
     private static final Pattern SNAPSHOT_SAVED = Pattern.compile("snapshot ([0-9a-f]{8,64}) saved");
 
+    private static final Pattern FILES =
+            Pattern.compile("Files: +[0-9]+ new, +[0-9]+ changed, +([0-9]{1,18}) unmodified");
+    private static final Pattern TOTAL_SIZE = Pattern.compile("\"total_size\": *([0-9]{1,18})");
+    private static final String VOID = "void=";
     private static final Pattern PROGRESS = Pattern.compile("\\[[0-9:]+] .*?([0-9]+ files [0-9.]+ \\w+), total .*");
 
     private final BackupRepository repository;
@@ -68,9 +73,12 @@ public final class Restic implements AutoCloseable {
     /**
      * The result of a backup.
      *
-     * @param complete false if files were deleted while restic read their directory
+     * @param complete false if it lacks files, also those that were deleted while restic read their directory
+     * @param reusedFiles how many files restic has not read, because its parent snapshot had them
+     * @param unreadable restic's message about the files that it failed to read, apart from those that were deleted
+     *     meanwhile
      */
-    public record Saved(String snapshot, boolean complete) {}
+    public record Saved(String snapshot, boolean complete, long reusedFiles, Optional<String> unreadable) {}
 
     /** Prepares the credentials. The repository is not contacted yet. */
     public Restic(BackupRepository repository, ResticDirectories directories) throws IOException {
@@ -181,13 +189,27 @@ public final class Restic implements AutoCloseable {
                     && host.startsWith(ResticSnapshot.HOST_PREFIX)
                     && each.get("tags") instanceof List<?> tags
                     && !tags.isEmpty()) {
-                snapshots.add(ResticSnapshot.of(
+                snapshots.addAll(ResticSnapshot.of(
                         String.valueOf(each.get("id")),
                         OffsetDateTime.parse(String.valueOf(each.get("time"))).toInstant(),
                         host.substring(ResticSnapshot.HOST_PREFIX.length()),
                         tags.stream().map(String::valueOf).toList()));
             }
         }
+        List<String> voided = snapshots.stream()
+                .filter(each -> each.tag().startsWith(VOID))
+                .map(each -> each.tag().substring(VOID.length()))
+                .toList();
+        snapshots.removeIf(
+                each -> each.tag().startsWith(VOID) || voided.stream().anyMatch(each::hasId));
+        // A snapshot with recipes stays for as long as any of its apps needs it.
+        Set<String> present = snapshots.stream()
+                .filter(each -> each.path().isEmpty())
+                .map(ResticSnapshot::shortId)
+                .collect(Collectors.toSet());
+        snapshots.removeIf(each -> !each.path().isEmpty()
+                && each.tag().startsWith(ResticSnapshot.volumeTag(""))
+                && !present.contains(each.shortId()));
         return SnapshotOrder.sorted(snapshots);
     }
 
@@ -223,7 +245,12 @@ public final class Restic implements AutoCloseable {
 
     /** The same, for a caller that has listed all snapshots. */
     public static String asLatest(String tags, List<ResticSnapshot> existing) {
-        return tags + "," + SnapshotOrder.tagsAfter(existing);
+        return tags + "," + orderTags(existing);
+    }
+
+    /** Returns the tags that put a new snapshot after the existing ones. */
+    public static String orderTags(List<ResticSnapshot> existing) {
+        return SnapshotOrder.tagsAfter(existing);
     }
 
     /**
@@ -237,16 +264,62 @@ public final class Restic implements AutoCloseable {
                 .directory(Objects.requireNonNull(source.getParent()).toFile());
         command.command().addAll(List.of(flags));
         command.command().addAll(List.of("--", String.valueOf(source.getFileName())));
+        return whole(save(command, timeout), clusterId);
+    }
+
+    /**
+     * Backs up trees under their paths below a directory. The snapshot stays even if some files were unreadable.
+     *
+     * @param flags further flags of {@code restic backup}
+     */
+    public Saved backUp(
+            Path base,
+            List<? extends PathSelection> trees,
+            String clusterId,
+            String tags,
+            Duration timeout,
+            String... flags)
+            throws IOException, InterruptedException {
+        ProcessBuilder command = backupCommand(clusterId, tags).directory(base.toFile());
+        command.command().addAll(List.of(flags));
+        command.command().addAll(ResticPatterns.forBackup(trees));
+        command.command().add("--");
+        // restic 0.14 leaves a directory out if it is named again through a path inside it.
+        trees.stream()
+                .filter(tree -> trees.stream().noneMatch(outer -> isEnteredFrom(outer, tree.root())))
+                .forEach(tree ->
+                        command.command().add(base.relativize(tree.root()).toString()));
         return save(command, timeout);
     }
 
-    /** Returns flags for {@link #backUp}, and those that leave out exactly these absolute paths. */
-    public static String[] excluding(List<Path> paths, String... flags) {
-        return Stream.concat(
-                        Stream.of(flags),
-                        paths.stream()
-                                .map(path -> "--exclude=" + path.toString().replaceAll("[\\\\*?\\[]", "\\\\$0")))
-                .toArray(String[]::new);
+    private static boolean isEnteredFrom(PathSelection outer, Path root) {
+        return root.startsWith(outer.root())
+                && !root.equals(outer.root())
+                && outer.holes().stream()
+                        .map(outer.root()::resolve)
+                        .noneMatch(hole -> root.startsWith(hole) && !root.equals(hole));
+    }
+
+    /** Returns a backup that has all its files. Another one is discarded. */
+    public Saved whole(Saved saved, String clusterId) throws IOException, InterruptedException {
+        if (saved.unreadable().isPresent()) {
+            discard(saved.snapshot(), clusterId);
+            throw new ResticException(saved.unreadable().get());
+        }
+        return saved;
+    }
+
+    /** Takes back a snapshot that must not be restored. A repository that denies deletion gets a mark that hides it. */
+    public void discard(String snapshot, String clusterId) throws IOException, InterruptedException {
+        try {
+            var _ = executeOnce(QUERY_TIMEOUT, List.of("forget", snapshot), Restic::discard);
+        } catch (ResticException e) {
+            LOG.warn("backup: failed to remove snapshot {}: {}", snapshot, e.getMessage());
+        }
+        // restic 0.18 exits with 0 even if it could not delete it.
+        if (snapshots().stream().anyMatch(each -> each.hasId(snapshot))) {
+            var _ = backUp("void", snapshot.getBytes(StandardCharsets.UTF_8), clusterId, VOID + snapshot);
+        }
     }
 
     /** Backs up one file. */
@@ -255,34 +328,38 @@ public final class Restic implements AutoCloseable {
         ProcessBuilder command = backupCommand(clusterId, tags)
                 .redirectInput(write("input", content).toFile());
         command.command().addAll(List.of("--stdin", "--stdin-filename", fileName));
-        return save(command, TRANSFER_TIMEOUT);
+        return whole(save(command, TRANSFER_TIMEOUT), clusterId);
     }
 
     private ProcessBuilder backupCommand(String clusterId, String tags) throws ResticException {
         // Without --json, with which restic 0.14 omits the cause of most errors about a file.
-        return command(List.of("backup", "--host", ResticSnapshot.HOST_PREFIX + clusterId, "--tag", tags));
+        ProcessBuilder command = command(List.of("backup", "--host", ResticSnapshot.HOST_PREFIX + clusterId));
+        // One argument for each, because Linux limits their length.
+        Stream.of(tags.split(",", -1)).forEach(tag -> command.command().add("--tag=" + tag));
+        return command;
     }
 
     private Saved save(ProcessBuilder command, Duration timeout) throws IOException, InterruptedException {
         return retryWhileLocked(timeout, left -> {
             ResticProcess process = process();
-            String snapshot = process.run(command, left, in -> readSnapshotId(in, process));
-            boolean complete = process.exitCode() == 0;
-            if (!snapshot.isEmpty()
-                    && (complete || (process.exitCode() == INCOMPLETE_SNAPSHOT && process.onlyVanishedFiles()))) {
-                return new Saved(snapshot, complete);
+            Saved saved = process.run(command, left, in -> readSummary(in, process));
+            if (saved.snapshot().isEmpty() || (process.exitCode() != 0 && process.exitCode() != INCOMPLETE_SNAPSHOT)) {
+                throw process.failure();
             }
-            ResticException failure = process.failure();
-            if (!snapshot.isEmpty() && process.exitCode() == INCOMPLETE_SNAPSHOT) {
-                // restic saves a snapshot without the files that it could not read.
-                forget(List.of(snapshot));
-            }
-            throw failure;
+            return process.exitCode() == 0
+                    ? saved
+                    : new Saved(
+                            saved.snapshot(),
+                            false,
+                            saved.reusedFiles(),
+                            Optional.ofNullable(process.failure().getMessage())
+                                    .filter(_ -> !process.onlyVanishedFiles()));
         });
     }
 
-    private static String readSnapshotId(InputStream in, ResticProcess process) throws IOException {
+    private static Saved readSummary(InputStream in, ResticProcess process) throws IOException {
         String id = "";
+        long reused = 0;
         BufferedReader reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
             // The last match counts, because progress lines contain file names.
@@ -290,12 +367,16 @@ public final class Restic implements AutoCloseable {
             if (saved.matches()) {
                 id = saved.group(1);
             }
+            Matcher files = FILES.matcher(line);
+            if (files.matches()) {
+                reused = Long.parseLong(files.group(1));
+            }
             Matcher progress = PROGRESS.matcher(line);
             if (progress.matches()) {
                 process.setStatus(progress.group(1));
             }
         }
-        return id;
+        return new Saved(id, true, reused, Optional.empty());
     }
 
     /**
@@ -349,8 +430,12 @@ public final class Restic implements AutoCloseable {
 
     /** Returns the sum of the file sizes in a snapshot. */
     public long size(String snapshot) throws IOException, InterruptedException {
-        if (query(TRANSFER_TIMEOUT, "stats", "--no-lock", snapshot) instanceof Map<?, ?> stats) {
-            return Long.parseLong(String.valueOf(stats.get("total_size")));
+        // restic 0.19 prints its progress too.
+        Matcher size = TOTAL_SIZE.matcher(new String(
+                read(TRANSFER_TIMEOUT, List.of("stats", "--json", "--no-lock", snapshot), LISTING_BYTES_MAX),
+                StandardCharsets.UTF_8));
+        if (size.find()) {
+            return Long.parseLong(size.group(1));
         }
         throw new ResticException("restic printed no size for snapshot " + snapshot);
     }
@@ -366,11 +451,41 @@ public final class Restic implements AutoCloseable {
 
     /** Like {@link #restore}, but also accepts a snapshot of a single regular file. */
     public Path restoreEntry(String snapshot, Path target, String... flags) throws IOException, InterruptedException {
+        restore(snapshot, target, List.of(flags));
+        try (Stream<Path> entries = Files.list(target)) {
+            List<Path> found = entries.limit(2).toList();
+            if (found.size() != 1
+                    || !(Files.isDirectory(found.getFirst(), LinkOption.NOFOLLOW_LINKS)
+                            || Files.isRegularFile(found.getFirst(), LinkOption.NOFOLLOW_LINKS))) {
+                throw new ResticException("snapshot " + snapshot + " does not contain exactly one directory or file");
+            }
+            return found.getFirst();
+        }
+    }
+
+    /** Restores and verifies some trees of a snapshot, each under its absolute path below a directory. */
+    public void restoreTrees(String snapshot, List<? extends PathSelection> trees, Path target)
+            throws IOException, InterruptedException {
+        restore(snapshot, target, ResticPatterns.forRestore(trees));
+        for (PathSelection tree : trees) {
+            if (!Files.exists(Path.of(target + tree.root().toString()), LinkOption.NOFOLLOW_LINKS)) {
+                throw new ResticException(
+                        ResticException.Kind.DAMAGED, "snapshot " + snapshot + " lacks " + tree.root());
+            }
+        }
+    }
+
+    /** Returns whether a restore leaves the holes of sparse files, which restic 0.14 fills. */
+    public boolean restoresHoles() throws IOException, InterruptedException {
+        return new String(read(OPEN_TIMEOUT, List.of("restore", "--help"), LISTING_BYTES_MAX), StandardCharsets.UTF_8)
+                .contains("--sparse");
+    }
+
+    private void restore(String snapshot, Path target, List<String> flags) throws IOException, InterruptedException {
         List<String> arguments =
                 new ArrayList<>(List.of("restore", snapshot, "--verify", "--target", target.toString()));
-        arguments.addAll(List.of(flags));
-        byte[] help = read(OPEN_TIMEOUT, List.of("restore", "--help"), LISTING_BYTES_MAX);
-        if (new String(help, StandardCharsets.UTF_8).contains("--sparse")) {
+        arguments.addAll(flags);
+        if (restoresHoles()) {
             arguments.add("--sparse");
         }
         try {
@@ -383,15 +498,6 @@ public final class Restic implements AutoCloseable {
             // can make the restore fail, but cannot corrupt it.
             arguments.add("--no-lock");
             run(TRANSFER_TIMEOUT, arguments);
-        }
-        try (Stream<Path> entries = Files.list(target)) {
-            List<Path> found = entries.limit(2).toList();
-            if (found.size() != 1
-                    || !(Files.isDirectory(found.getFirst(), LinkOption.NOFOLLOW_LINKS)
-                            || Files.isRegularFile(found.getFirst(), LinkOption.NOFOLLOW_LINKS))) {
-                throw new ResticException("snapshot " + snapshot + " does not contain exactly one directory or file");
-            }
-            return found.getFirst();
         }
     }
 
@@ -412,6 +518,11 @@ public final class Restic implements AutoCloseable {
     /** Frees the space of the data that no snapshot uses. */
     public void prune() throws IOException, InterruptedException {
         run(TRANSFER_TIMEOUT, List.of("prune"));
+    }
+
+    /** Like {@link #prune}, but only deletes, so that it works on a full disk. */
+    public void pruneWithoutWriting() throws IOException, InterruptedException {
+        run(TRANSFER_TIMEOUT, List.of("prune", "--max-repack-size", "0"));
     }
 
     /** Checks the structure of the repository, and reads one of several equal parts of its data, counted from 1. */

@@ -27,11 +27,24 @@ public record ResticDirectories(Path credentials, Path cache, Path staging) {
         return staging.resolveSibling("paths");
     }
 
+    /** Returns the directory for the copies of busy files between the two passes of a backup. */
+    public Path captures() {
+        return staging.resolveSibling("captures");
+    }
+
+    /**
+     * Returns the directory for the encrypted archives of the apps' files, which are kept while those do not change.
+     */
+    public Path sealed() {
+        return staging.resolveSibling("sealed");
+    }
+
     /** Deletes the credential and staging files that a killed daemon left behind. */
     public void clean() throws IOException {
         AtomicFiles.deleteTree(credentials);
         AtomicFiles.deleteTree(staging);
         AtomicFiles.deleteTree(pathStaging());
+        AtomicFiles.deleteTree(captures());
     }
 
     /** Work in the staging directory. */

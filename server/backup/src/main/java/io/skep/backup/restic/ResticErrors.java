@@ -24,6 +24,10 @@ final class ResticErrors {
     private static final Pattern SKIPPED_SNAPSHOT =
             Pattern.compile("(?:could not|failed to) load snapshot ([0-9a-f]{8})");
 
+    /** The output of ssh, such as a server's banner, and the requests that restic repeats. */
+    private static final Pattern OF_CONNECTION = Pattern.compile(
+            "subprocess \\S+:|(Save|Load|List|Stat|Remove)\\(.*(returned error, retrying|operation successful after)");
+
     private final List<String> secrets;
     private final Deque<String> lines = new ArrayDeque<>();
     private final Set<String> skippedSnapshots = new TreeSet<>();
@@ -62,8 +66,9 @@ final class ResticErrors {
             skippedSnapshots.add(skipped.group(1));
         }
         // The second text is for a file that was deleted and created again as another type.
-        onlyVanishedFiles &=
-                line.endsWith(": no such file or directory") || line.contains(" changed type, refusing to archive");
+        onlyVanishedFiles &= OF_CONNECTION.matcher(line).lookingAt()
+                || line.endsWith(": no such file or directory")
+                || line.contains(" changed type, refusing to archive");
         if (Kind.ofLine(line) != Kind.OTHER) {
             kind = Kind.ofLine(line);
         }

@@ -32,8 +32,11 @@ public final class ResticFiles implements AutoCloseable {
 
     private final Restic restic;
     private final String snapshot;
-    /** The only entry of the snapshot's root. That of a bind has another name, which the first listing reveals. */
-    private String root = "/_data";
+    private final boolean hasPath;
+    /**
+     * Without a path, the only entry of the snapshot. That of a bind has another name, which the first listing reveals.
+     */
+    private String root;
 
     /** A file's content, or a directory as a tar archive whose names start with its path in the snapshot. */
     @FunctionalInterface
@@ -46,6 +49,7 @@ public final class ResticFiles implements AutoCloseable {
 
     private record Listing(String root, @Nullable VolumeEntry entry) {}
 
+    /** Opens a {@linkplain ResticSnapshot#reference reference}. */
     public ResticFiles(BackupRepository repository, ResticDirectories directories, String snapshot)
             throws IOException, InterruptedException {
         if (!OPEN.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS)) {
@@ -60,14 +64,17 @@ public final class ResticFiles implements AutoCloseable {
             OPEN.release();
             throw e;
         }
-        this.snapshot = snapshot;
+        String[] parts = snapshot.split(":", 2);
+        this.snapshot = parts[0];
+        this.hasPath = parts.length == 2;
+        this.root = hasPath ? parts[1] : "/_data";
     }
 
     /** Finds a path and, if it is a directory, passes its entries to a consumer. */
     public Found find(String path, boolean recursive, Consumer<VolumeEntry> entries)
             throws IOException, InterruptedException {
         Listing listing = list(location(path), recursive, entries);
-        if (!listing.root().equals(root)) {
+        if (!hasPath && !listing.root().equals(root)) {
             root = listing.root();
             listing = list(location(path), recursive, entries);
         }
@@ -145,9 +152,8 @@ public final class ResticFiles implements AutoCloseable {
 
     /** Restores and verifies a path with its parents in an empty directory, and returns the volume's root there. */
     public Path restore(Found found, Path target) throws IOException, InterruptedException {
-        // The option takes a pattern.
-        return restic.restoreEntry(
-                snapshot, target, "--include", found.location().replaceAll("[\\\\*?\\[]", "\\\\$0"));
+        var _ = restic.restoreEntry(snapshot, target, "--include", ResticPatterns.literal(found.location()));
+        return target.resolve(root.substring(1));
     }
 
     @Override

@@ -6,7 +6,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of Skep's snapshots in a repository.
+ * One of Skep's snapshots in a repository. The snapshot with the recipes of a run has a {@link SnapshotPart} in its
+ * tags for each app and each of its volumes and host paths, and stands for all those.
  *
  * @param clusterId the cluster that created it; restic shows it as the host {@code skep-CLUSTER-ID}
  * @param time the creation time by that node's clock, which may have been wrong
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param generation the volume record and the generation of its data, as {@code UID/NUMBER}; empty if unknown
  * @param number its sequence number in the {@link SnapshotOrder}, or 0
  * @param afterEpochSecond the latest time among the unnumbered snapshots that existed before it
+ * @param path where the content is in the snapshot; empty if that has nothing else
  */
 public record ResticSnapshot(
         String id,
@@ -23,12 +25,13 @@ public record ResticSnapshot(
         String generation,
         long number,
         long afterEpochSecond,
-        SnapshotFacts facts) {
+        SnapshotFacts facts,
+        String path) {
     public static final String STATE = "state";
     public static final String REGISTRY = "registry";
     public static final String FILES = "files";
 
-    /** The first pass of a volume backup, which only shortens the final one. It is never restored. */
+    /** The first pass of a volume backup, which the final one builds on. It is never restored. */
     public static final String PARTIAL = "partial";
 
     /** The mark of a takeover, whose time is its generation. It has no data. */
@@ -40,16 +43,27 @@ public record ResticSnapshot(
     private static final int SHORT_ID_LENGTH = 8;
 
     /** Reads restic's tags, of which the first says what the snapshot contains. */
-    static ResticSnapshot of(String id, Instant time, String clusterId, List<String> tags) {
-        return new ResticSnapshot(
-                id,
-                time,
-                clusterId,
-                tags.getFirst(),
-                value(tags, GENERATION),
-                number(tags, SnapshotOrder.NUMBER),
-                number(tags, SnapshotOrder.AFTER),
-                SnapshotFacts.parse(tags));
+    static List<ResticSnapshot> of(String id, Instant time, String clusterId, List<String> tags) {
+        List<SnapshotPart> parts =
+                tags.stream().flatMap(tag -> SnapshotPart.parse(tag).stream()).toList();
+        return (parts.isEmpty() ? List.of(new SnapshotPart("", "", tags)) : parts)
+                .stream()
+                        .map(part -> new ResticSnapshot(
+                                part.snapshot().isEmpty() ? id : part.snapshot(),
+                                time,
+                                clusterId,
+                                part.tags().getFirst(),
+                                value(part.tags(), GENERATION),
+                                number(tags, SnapshotOrder.NUMBER),
+                                number(tags, SnapshotOrder.AFTER),
+                                SnapshotFacts.parse(part.tags()),
+                                part.path()))
+                        .toList();
+    }
+
+    /** Returns {@code ID} or {@code ID:PATH}, as restic writes it. */
+    public String reference() {
+        return path.isEmpty() ? id : id + ":" + path;
     }
 
     private static String value(List<String> tags, String prefix) {

@@ -2,8 +2,10 @@ package io.skep.backup.run;
 
 import io.skep.apitypes.ErrorCode;
 import io.skep.backup.app.AppVolumes;
+import io.skep.backup.app.NodeApp;
 import io.skep.backup.content.BackupWarnings;
 import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.run.BackupRunner.Result;
 import io.skep.common.Times;
 import io.skep.control.data.activity.Activities;
@@ -15,10 +17,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
-import io.skep.control.project.Project;
-import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
-import io.skep.wire.AppBackup;
 import io.skep.wire.BackupReview;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
@@ -30,27 +29,21 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of backup steps on a manager: the volumes and projects, one app at a time, then the registry, the shipped
- * files and the state, then retention and the check. A failed step does not stop later steps. A volume with a dump
- * command, which may hang, delays only retention and the check. So does a busy volume in the owner's run; an automatic
- * run marks it as due instead.
+ * One run of backup steps on a manager: the volumes and the nodes' data, one app at a time, then the registry, the
+ * shipped files and the state, then retention and the check. A failed step does not stop later steps. A volume with a
+ * dump command, which may hang, delays only retention and the check. So does a busy volume in the owner's run; an
+ * automatic run marks it as due instead.
  */
 public final class BackupRun {
     private static final Duration DUMP_PATIENCE = Duration.ofSeconds(30);
-    /** A project's backup may be in a dump command or in a long upload. */
+    /** An app's backup may be in a dump command or in a long upload. */
     private static final int PROJECT_PATIENCE_FACTOR = 60;
 
     private static final Duration READ_PERIOD = Duration.ofSeconds(10);
@@ -59,7 +52,7 @@ public final class BackupRun {
 
     private final BackupCluster cluster;
     private final BackupRunner runner;
-    private final ProjectRunner projectRunner;
+    private final AppUploads uploads;
     private final Duration dumpPatience;
     private final int cancellations;
     private @Nullable InstantSource automatic;
@@ -70,9 +63,7 @@ public final class BackupRun {
     /** The IDs of the unfinished jobs, by volume name. */
     private final Map<String, String> started = new LinkedHashMap<>();
 
-    private List<Project> projects = List.of();
-    /** The projects' backups whose results have not been collected. */
-    private final Map<Project, Future<Result>> projectJobs = new LinkedHashMap<>();
+    private List<NodeApp> apps = List.of();
 
     public BackupRun(BackupCluster cluster, ResticDirectories directories) {
         this(cluster, directories, DUMP_PATIENCE);
@@ -81,7 +72,7 @@ public final class BackupRun {
     BackupRun(BackupCluster cluster, ResticDirectories directories, Duration dumpPatience) {
         this.cluster = cluster;
         this.runner = new BackupRunner(cluster, directories);
-        this.projectRunner = new ProjectRunner(cluster, directories);
+        this.uploads = new AppUploads(cluster, directories, results, warnings);
         this.dumpPatience = dumpPatience;
         this.cancellations = cancellations(cluster.read());
     }
@@ -92,9 +83,9 @@ public final class BackupRun {
         return this;
     }
 
-    /** Adds projects, which follow the volumes. */
-    public BackupRun withProjects(List<Project> selected) {
-        projects = selected;
+    /** Adds the data of apps on their nodes, which follows the volumes. */
+    public BackupRun withApps(List<NodeApp> selected) {
+        apps = selected;
         return this;
     }
 
@@ -137,11 +128,11 @@ public final class BackupRun {
             }
             results.add(new Result("run", "", "it was cancelled"));
         } finally {
-            projectJobs.values().forEach(job -> job.cancel(true));
             watcher.interrupt();
             if (interrupted.join()) {
                 var _ = Thread.interrupted();
             }
+            uploads.cancel();
         }
         return List.copyOf(results);
     }
@@ -169,14 +160,9 @@ public final class BackupRun {
 
     private void runSteps(List<String> kinds, Duration limit) throws InterruptedException {
         long start = System.nanoTime();
+        uploads.add(apps);
         startVolumes();
-        for (Project project : projects) {
-            requireNotCancelled();
-            FutureTask<Result> job = new FutureTask<>(() -> projectRunner.backUp(project));
-            projectJobs.put(project, job);
-            Thread.ofVirtual().name("backup-project").start(job);
-            awaitProject(project, dumpPatience.multipliedBy(PROJECT_PATIENCE_FACTOR));
-        }
+        uploads.saveSmall(dumpPatience.multipliedBy(PROJECT_PATIENCE_FACTOR));
         // These steps share one cluster state, so the saved state matches the saved images and files.
         runHere(kinds.stream().filter(kind -> !LAST.contains(kind)).toList());
         while (isUnfinished() && System.nanoTime() - start < limit.toNanos()) {
@@ -197,42 +183,11 @@ public final class BackupRun {
                     limit.minusNanos(System.nanoTime() - start));
             startVolumes();
         }
-        for (Project project : List.copyOf(projectJobs.keySet())) {
-            awaitProject(project, Duration.ofNanos(Long.MAX_VALUE));
+        if (uploads.saveRest()) {
+            // A recovery finds the apps through the state.
+            runHere(kinds.stream().filter(ResticSnapshot.STATE::equals).toList());
         }
         runHere(kinds.stream().filter(LAST::contains).toList());
-    }
-
-    private void awaitProject(Project project, Duration patience) throws InterruptedException {
-        Future<Result> job = Objects.requireNonNull(projectJobs.get(project));
-        try {
-            Result result = job.get(patience.toNanos(), TimeUnit.NANOSECONDS);
-            results.add(result);
-            ClusterState state = cluster.localState();
-            ProjectBackups.of(state, project)
-                    .filter(_ -> result.error().isEmpty())
-                    .ifPresent(record -> {
-                        ProjectBackups.Names names = new ProjectBackups.Names(state);
-                        ProjectBackups.data(record)
-                                .forEach(data -> warnings.addAll(
-                                        BackupWarnings.ofLatest(data.saved().getSource(), data.asVolume(names))));
-                        record.getOmissionsList().stream()
-                                .filter(AppBackup.Omission::getBlocksStart)
-                                .forEach(omission -> warnings.add(
-                                        "the backup of " + result.step() + " lacks " + omission.getText()));
-                    });
-        } catch (TimeoutException _) {
-            return;
-        } catch (ExecutionException _) {
-            if (!(job.exceptionNow() instanceof CommandException refusal) || refusal.code() == Code.UNAVAILABLE) {
-                throw job.exceptionNow() instanceof RuntimeException failure
-                        ? failure
-                        : new IllegalStateException(job.exceptionNow());
-            }
-            results.add(BackupRunner.logged(
-                    new Result(BackupStatus.PROJECT + " " + project.qualifiedName(), "", refusal.text())));
-        }
-        projectJobs.remove(project);
     }
 
     private void runHere(List<String> kinds) throws InterruptedException {
@@ -315,16 +270,23 @@ public final class BackupRun {
     /** Starts the backups of volumes that are paused together, and waits for them. */
     private void start(List<String> names, boolean queue) throws InterruptedException {
         UpdateBackups.Builder command = UpdateBackups.newBuilder();
-        if (names.size() > 1) {
-            command.getGroupBuilder().setId(UUID.randomUUID().toString()).setSize(names.size());
+        ClusterState before = cluster.localState();
+        VolumeRecord first = before.volumes().get(names.getFirst());
+        List<NodeApp> companions = first == null || queue
+                ? List.of()
+                : uploads.take(first.getNodeId(), new AppVolumes(before).sharingMoment(first));
+        if (names.size() + companions.size() > 1) {
+            command.getGroupBuilder().setId(UUID.randomUUID().toString()).setSize(names.size() + companions.size());
         }
+        companions.forEach(app -> uploads.start(app, command.getGroup()));
         for (String name : names) {
             submit(command.clone().setBackUpVolume(name), queue);
         }
         Map<String, String> jobs = new HashMap<>(started);
         jobs.keySet().retainAll(names);
-        VolumeRecord volume = cluster.localState().volumes().get(names.getFirst());
-        boolean dumps = volume != null && volume.getJob().getDumpsCount() > 0;
+        boolean dumps = names.stream()
+                .map(cluster.localState().volumes()::get)
+                .anyMatch(volume -> volume != null && volume.getJob().getDumpsCount() > 0);
         await(
                 state -> jobs.entrySet().stream()
                         .allMatch(job -> BackupRunner.hasEnded(state, job.getKey(), job.getValue())),

@@ -2,6 +2,7 @@ package io.skep.backup.run;
 
 import io.skep.backup.app.AppSaver;
 import io.skep.backup.app.AppSnapshots;
+import io.skep.backup.app.RecipeSnapshots;
 import io.skep.backup.content.BackupWarnings;
 import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.file.StateBackup;
@@ -37,13 +38,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,6 +64,7 @@ public final class BackupRunner {
     static final int STATE_FILE_BYTES_MAX = StateBackup.BYTES_MAX + (1 << 20);
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupRunner.class);
+    private static final Pattern NO_SPACE = Pattern.compile("(?i)no space left|quota|storage.*full|SSH_FX_FAILURE");
     private static final Duration READ_PERIOD = Duration.ofSeconds(10);
 
     private final BackupCluster cluster;
@@ -283,9 +288,25 @@ public final class BackupRunner {
         // A running backup needs its first pass.
         if (cluster.localState().volumes().values().stream().noneMatch(VolumeJobs::isActive)
                 && !Retention.isSavingProject(cluster.localState(), byPartial.getOrDefault(false, List.of()))) {
-            removed.addAll(byPartial.getOrDefault(true, List.of()));
+            // The next backup of a volume reads only what differs from its last first pass.
+            Set<String> volumes = cluster.localState().volumes().values().stream()
+                    .map(VolumeRecord::getUid)
+                    .collect(Collectors.toCollection(HashSet::new));
+            byPartial.getOrDefault(true, List.of()).reversed().stream()
+                    .filter(first -> !volumes.remove(first.generation().replaceFirst("/.*", "")))
+                    .forEach(removed::add);
         }
-        restic.forget(removed.stream().map(ResticSnapshot::id).toList());
+        restic.forget(removed.stream()
+                .filter(each -> each.path().isEmpty() || RecipeSnapshots.includes(each))
+                .map(ResticSnapshot::id)
+                .distinct()
+                .toList());
+        if (new BackupStatus(cluster.localState(), Instant.EPOCH)
+                .steps().stream()
+                        .anyMatch(step -> NO_SPACE.matcher(step.error()).find())) {
+            // No snapshot names what the failed upload has left.
+            restic.pruneWithoutWriting();
+        }
         if (!expired.isEmpty()) {
             restic.prune();
         }
@@ -319,12 +340,37 @@ public final class BackupRunner {
         ClusterState state = cluster.read();
         String clusterId = Lookups.requireCluster(state).getId();
         try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
-            return restic.snapshots().stream()
+            List<ResticSnapshot> all = restic.snapshots();
+            RecipeSnapshots.Index index = new RecipeSnapshots.Index(all);
+            return all.stream()
                     .filter(each -> each.clusterId().equals(clusterId)
+                            && !RecipeSnapshots.isData(each)
+                            && (!RecipeSnapshots.includes(each) || index.isWhole(each))
                             && !List.of(ResticSnapshot.PARTIAL, ResticSnapshot.TAKEOVER)
                                     .contains(each.tag())
                             && !AppSnapshots.includes(each))
                     .toList();
+        }
+    }
+
+    /**
+     * Like {@link #find}, but without a time it passes over the suspect and rejected snapshots, unless there is no
+     * other.
+     */
+    public ResticSnapshot findSound(String tag, String clusterId, @Nullable Instant notAfter)
+            throws IOException, InterruptedException {
+        ResticSnapshot latest = find(tag, clusterId, notAfter);
+        ClusterState state = cluster.localState();
+        if (notAfter != null
+                || SnapshotSeries.of(state, List.of(latest), latest).isSound(latest)) {
+            return latest;
+        }
+        try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
+            SnapshotSeries series = SnapshotSeries.of(state, restic.snapshots(), latest);
+            return series.snapshots().reversed().stream()
+                    .filter(series::isSound)
+                    .findFirst()
+                    .orElse(latest);
         }
     }
 
@@ -376,9 +422,8 @@ public final class BackupRunner {
         try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
             List<ResticSnapshot> all = restic.snapshots();
             restic.listingWarning().ifPresent(warnings::add);
-            if (!series.isSound(snapshot)) {
-                series = SnapshotSeries.of(state, all, snapshot);
-            }
+            series = SnapshotSeries.of(state, all, snapshot);
+            series.passedOver(snapshot).ifPresent(warnings::add);
         } catch (IOException e) {
             LOG.warn("backup: failed to list the other snapshots of volume {}: {}", name, e.getMessage());
         }

@@ -105,7 +105,7 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
             }
             List<Step> steps = status.dueSteps(complete);
             BackupRun run =
-                    new BackupRun(cluster, directories).asAutomatic(clock).withProjects(BackupStatus.projects(steps));
+                    new BackupRun(cluster, directories).asAutomatic(clock).withApps(BackupStatus.apps(steps));
             // A dump command that hangs must not hold up the next run.
             Duration limit = complete
                     ? Duration.ofSeconds(

@@ -1,6 +1,7 @@
 package io.skep.backup.run;
 
 import com.google.protobuf.Timestamp;
+import io.skep.backup.app.NodeApp;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.NodeCondition;
 import io.skep.common.Times;
@@ -8,8 +9,6 @@ import io.skep.common.text.ShellWords;
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.model.DumpFailure;
-import io.skep.control.project.Project;
-import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.BackupOutcome;
@@ -35,6 +34,7 @@ public final class BackupStatus {
     static final String RETENTION = "retention";
 
     private static final Duration OVERDUE_MARGIN_MIN = Duration.ofMinutes(10);
+    private static final int DRILL_INTERVAL_SECONDS_DEFAULT = 30 * 86_400;
     private static final int CHECK_INTERVAL_SECONDS_DEFAULT = 7 * 86_400;
 
     private final ClusterState state;
@@ -46,19 +46,19 @@ public final class BackupStatus {
      *
      * @param kind "volume", "project", "registry", "files", "state", "retention" or "check"
      * @param volume the volume's name; empty for the other kinds
-     * @param project null for the other kinds
+     * @param app null for the other kinds
      * @param error why the last attempt failed; empty if it did not
      */
     public record Step(
             String kind,
             String volume,
-            @Nullable Project project,
+            @Nullable NodeApp app,
             @Nullable Instant lastSuccess,
             String error,
             boolean overdue,
             boolean running) {
         public String name() {
-            return (kind + " " + (project == null ? volume : project.qualifiedName())).strip();
+            return app == null ? (kind + " " + volume).strip() : app.title();
         }
 
         public boolean failed() {
@@ -66,7 +66,7 @@ public final class BackupStatus {
         }
 
         public Step withError(String other) {
-            return new Step(kind, volume, project, lastSuccess, other, overdue, running);
+            return new Step(kind, volume, app, lastSuccess, other, overdue, running);
         }
     }
 
@@ -109,11 +109,7 @@ public final class BackupStatus {
                 .filter(new BackupLabels(state)::isScheduled)
                 .sorted(Comparator.comparing(VolumeRecord::getName))
                 .forEach(volume -> steps.add(step(volume)));
-        state.nodes().values().stream()
-                .flatMap(node -> Project.of(node).stream())
-                .filter(project -> ProjectBackups.covers(state, project))
-                .sorted(Comparator.comparing(Project::qualifiedName))
-                .forEach(project -> steps.add(step(project)));
+        NodeApp.known(state).stream().filter(app -> app.isCovered(state)).forEach(app -> steps.add(step(app)));
         if (state.registryImages().size() > 0) {
             steps.add(step(ResticSnapshot.REGISTRY));
         }
@@ -133,8 +129,8 @@ public final class BackupStatus {
         return steps.stream().map(Step::volume).filter(name -> !name.isEmpty()).toList();
     }
 
-    public static List<Project> projects(List<Step> steps) {
-        return steps.stream().flatMap(step -> Stream.ofNullable(step.project())).toList();
+    public static List<NodeApp> apps(List<Step> steps) {
+        return steps.stream().flatMap(step -> Stream.ofNullable(step.app())).toList();
     }
 
     /** Returns the kinds of the steps that a manager runs itself. */
@@ -143,6 +139,10 @@ public final class BackupStatus {
                 .map(Step::kind)
                 .filter(kind -> !kind.equals(VOLUME) && !kind.equals(PROJECT))
                 .toList();
+    }
+
+    public static int drillIntervalSeconds(BackupSettings settings) {
+        return settings.hasDrillIntervalSeconds() ? settings.getDrillIntervalSeconds() : DRILL_INTERVAL_SECONDS_DEFAULT;
     }
 
     public static int checkIntervalSeconds(BackupSettings settings) {
@@ -183,18 +183,18 @@ public final class BackupStatus {
                 VolumeJobs.isActive(volume));
     }
 
-    private Step step(Project project) {
-        ProjectBackup record = ProjectBackups.of(state, project).orElse(ProjectBackup.getDefaultInstance());
+    private Step step(NodeApp app) {
+        ProjectBackup record = app.record(state).orElse(ProjectBackup.getDefaultInstance());
         BackupOutcome outcome = record.getOutcome();
         Instant success = outcome.hasSucceededAt() ? Times.of(outcome.getSucceededAt()) : null;
-        // One that is new, or was down during the last run, has missed nothing.
+        // One that is new has missed nothing.
         Instant last = record.hasStartedAt() || !outcome.getError().isEmpty()
                 ? Times.of(outcome.getSucceededAt())
                 : Times.of(backups.getLastRun());
         return new Step(
                 PROJECT,
                 "",
-                project,
+                app,
                 success,
                 outcome.getError(),
                 isOverdue(last, 0) && (success == null || isOverdue(success, 0)),

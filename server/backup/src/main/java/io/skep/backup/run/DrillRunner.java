@@ -12,6 +12,7 @@ import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.Times;
+import io.skep.common.container.SavedApps;
 import io.skep.common.label.StackLabels;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -29,11 +30,13 @@ import io.skep.wire.DrillRecord;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.ProjectBackup;
+import io.skep.wire.ProjectRecipe;
 import io.skep.wire.SavedPaths;
 import io.skep.wire.Service;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateBackups;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -51,6 +54,9 @@ import org.slf4j.LoggerFactory;
 public final class DrillRunner {
     private static final Logger LOG = LoggerFactory.getLogger(DrillRunner.class);
 
+    /** What a scheduled drill may download, and put on the disk. */
+    private static final long SCHEDULED_BYTES_MAX = 20L << 30;
+
     private final BackupCluster cluster;
     private final ResticDirectories directories;
     private final BackupRunner runner;
@@ -66,18 +72,22 @@ public final class DrillRunner {
         ClusterState state = cluster.read();
         Optional<String> app = due(state, now);
         if (app.isPresent()) {
-            var _ = run(app.get());
+            var _ = run(app.get(), SCHEDULED_BYTES_MAX);
         }
     }
 
     static Optional<String> due(ClusterState state, Instant now) {
         ClusterBackups backups = Lookups.requireCluster(state).getBackups();
         BackupSettings settings = backups.getSettings();
-        if (settings.getDrillIntervalSeconds() == 0) {
+        int interval = BackupStatus.drillIntervalSeconds(settings);
+        // Unless the owner has asked for drills, they begin after the first night.
+        if (interval == 0
+                || (!settings.hasDrillIntervalSeconds()
+                        && now.isBefore(Times.of(backups.getSince()).plus(Duration.ofDays(1))))) {
             return Optional.empty();
         }
         // Rounded to the nearest run.
-        long before = now.getEpochSecond() - settings.getDrillIntervalSeconds() + settings.getIntervalSeconds() / 2;
+        long before = now.getEpochSecond() - interval + settings.getIntervalSeconds() / 2;
         return Stream.concat(
                         backups.getAppsList().stream()
                                 .map(AppBackup::getName)
@@ -95,16 +105,21 @@ public final class DrillRunner {
 
     /** Tries a stack, a single service or a project, by any name that a user may give. */
     public DrillReport run(String name) throws InterruptedException {
+        return run(name, 0);
+    }
+
+    private DrillReport run(String name, long bytesMax) throws InterruptedException {
+        DrillOrder budget = DrillOrder.newBuilder().setBytesMax(bytesMax).build();
         ClusterState state = cluster.read();
         var _ = BackupRunner.settings(state);
         Optional<String> stack = AppSaver.find(state, name);
         Optional<ProjectBackup> project = stack.isPresent() ? Optional.empty() : ProjectBackups.find(state, name);
         String app = stack.or(() -> project.map(ProjectBackup::getKey))
                 .orElseThrow(() -> new CommandException(
-                        Code.NOT_FOUND, "no app named " + name + " has a backup; see \"skep backup apps\""));
+                        Code.NOT_FOUND, "no app named " + name + " has a backup; see \"skep backup status\""));
         DrillRecord result;
         try {
-            result = project.isPresent() ? tryProject(state, project.get()) : tryStack(state, app);
+            result = project.isPresent() ? tryProject(state, project.get(), budget) : tryStack(state, app, budget);
         } catch (IOException e) {
             result = failed(String.valueOf(e.getMessage()));
         }
@@ -126,26 +141,36 @@ public final class DrillRunner {
                 .build();
     }
 
-    private DrillRecord tryProject(ClusterState state, ProjectBackup record) throws IOException, InterruptedException {
-        ProjectRunner.Saved saved = new ProjectRunner(cluster, directories).read(record, null);
-        // restic omits a damaged snapshot, and so an older backup would pass in its place.
-        if (record.getDataList().stream()
-                        .anyMatch(data -> !saved.snapshot()
-                                .facts()
-                                .kept()
-                                .contains(data.getReview().getVerdict().getSnapshot()))
-                && saved.snapshot().time().isBefore(Times.of(record.getOutcome().getSucceededAt()))) {
-            return failed("the repository lacks its last backup, or that is damaged; run \"skep backup check\"");
-        }
+    private DrillRecord tryProject(ClusterState state, ProjectBackup record, DrillOrder budget)
+            throws IOException, InterruptedException {
+        ProjectRunner.Saved saved = latest(record);
         Optional<AppBackup.Omission> lacking = saved.recipe().getOmissionsList().stream()
-                .filter(AppBackup.Omission::getBlocksStart)
+                .filter(AppBackup.Omission::getMissing)
                 .findFirst();
         return lacking.isPresent()
                 ? failed("the backup lacks " + lacking.get().getText())
-                : send(state, record.getNodeId(), DrillOrder.newBuilder().setRecipe(saved.recipe()));
+                : send(state, record.getNodeId(), budget.toBuilder().setRecipe(saved.recipe()));
     }
 
-    private DrillRecord tryStack(ClusterState state, String stack) throws IOException, InterruptedException {
+    /** An older backup must not pass in the place of a damaged one. */
+    private ProjectRunner.Saved latest(ProjectBackup record) throws IOException, InterruptedException {
+        String lost = "the repository lacks its last backup, or that is damaged; run \"skep backup check\"";
+        try {
+            ProjectRunner.Saved saved = new ProjectRunner(cluster, directories)
+                    .read(record, null, ProjectRunner.Wanted.ALSO_SUSPECT, Map.of());
+            if (record.getFirstPass().isEmpty()
+                    ? saved.passedOver().isEmpty()
+                    : saved.recipe().getFirstPass().equals(record.getFirstPass())) {
+                return saved;
+            }
+        } catch (CommandException e) {
+            throw new IOException(lost, e);
+        }
+        throw new IOException(lost);
+    }
+
+    private DrillRecord tryStack(ClusterState state, String stack, DrillOrder budget)
+            throws IOException, InterruptedException {
         ResticSnapshot snapshot = runner.find(ResticSnapshot.STATE, "", null);
         ClusterState saved = runner.readState(snapshot);
         Optional<BackupOverview.App> coverage = AppCoverage.of(saved, MountCoverage.of(saved)).stream()
@@ -157,7 +182,19 @@ public final class DrillRunner {
         } else if (!coverage.get().canStart()) {
             return failed("the backup lacks " + String.join("; ", coverage.get().leftOut()));
         }
-        DrillOrder.Builder order = StackDrill.order(saved, stack);
+        DrillOrder.Builder order = StackDrill.order(saved, stack).mergeFrom(budget);
+        for (ProjectBackup record : ProjectBackups.all(saved)) {
+            if (record.getName().equals(SavedApps.ofStack(stack))
+                    && !record.getGone()
+                    && order.getRecipe().getSealedKey().isEmpty()) {
+                ProjectRecipe rest = latest(record).recipe();
+                order.getRecipeBuilder()
+                        .addAllData(rest.getDataList())
+                        .addAllSealed(rest.getSealedList())
+                        .setSealedKey(rest.getSealedKey())
+                        .putAllRealPaths(rest.getRealPathsMap());
+            }
+        }
         if (order.getMembersCount() == 0) {
             return DrillRecord.newBuilder()
                     .setResult(DrillRecord.Result.IMPOSSIBLE)

@@ -4,21 +4,23 @@ import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.backup.app.ImageSurvey;
 import io.skep.backup.app.RecipeSnapshots;
 import io.skep.backup.content.BackupWarnings;
+import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.restic.ResticException;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.common.container.SavedApps;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
-import io.skep.control.project.Project;
+import io.skep.control.model.OlderNodes;
 import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.Node;
 import io.skep.wire.ProjectBackup;
-import io.skep.wire.ProjectBackupOrder;
 import io.skep.wire.ProjectRecipe;
 import io.skep.wire.ProjectRestoreOrder;
 import io.skep.wire.UpdateBackups;
@@ -26,134 +28,121 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Backs up and restores projects on a manager. Their nodes do the work; this manager alone handles the recipes'
- * encryption.
- */
+/** Chooses the backup of an app on a manager, and has a node restore it. */
 public final class ProjectRunner {
-    /** These bound what a node puts into the cluster's object. */
-    private static final int LIST_MAX = 64;
-
     private static final int TEXT_CHARS_MAX = 400;
-    private static final int NETWORK_BYTES_MAX = 4 << 10;
+    /** Each attempt may download much. */
+    private static final int DAMAGED_BACKUPS_MAX = 3;
 
     private final BackupCluster cluster;
     private final ResticDirectories directories;
-    private final BackupRunner runner;
 
     public ProjectRunner(BackupCluster cluster, ResticDirectories directories) {
         this.cluster = cluster;
         this.directories = directories;
-        this.runner = new BackupRunner(cluster, directories);
     }
 
-    /** Backs up a project, and records the result. */
-    BackupRunner.Result backUp(Project project) throws InterruptedException {
-        String step = BackupStatus.PROJECT + " " + project.qualifiedName();
-        String key = cluster.execute(UpdateBackups.newBuilder()
-                .setStartProject(ProjectBackup.newBuilder()
-                        .setNodeId(project.node().getId())
-                        .setName(project.name())));
-        ProjectBackup.Builder result = ProjectBackup.newBuilder().setKey(key);
-        String snapshot = "";
-        result.getOutcomeBuilder().setError("it was cancelled");
-        try {
-            ClusterState state = cluster.read();
-            BackupSettings settings = BackupRunner.settings(state);
-            ProjectRecipe recipe = cluster.nodes()
-                    .saveProject(
-                            ready(state, project.node().getId()),
-                            ProjectBackupOrder.newBuilder()
-                                    .setRepository(settings.getRepository())
-                                    .setClusterId(Lookups.requireCluster(state).getId())
-                                    .setDowntimeLimitSeconds(settings.getDowntimeLimitSeconds())
-                                    .setRecord(ProjectBackups.of(state, project)
-                                            .orElseThrow(() -> new IOException("the repository was changed")))
-                                    .build());
-            check(recipe, project.name());
-            try (Restic restic = new Restic(settings.getRepository(), directories)) {
-                snapshot = RecipeSnapshots.write(restic, Lookups.requireCluster(state), key, recipe);
-            }
-            summarize(recipe, result.clearOutcome());
-        } catch (IOException e) {
-            result.getOutcomeBuilder().setError(bounded(String.valueOf(e.getMessage())));
-        } finally {
-            var _ = cluster.execute(UpdateBackups.newBuilder().setProjectResult(result));
-        }
-        return BackupRunner.logged(
-                new BackupRunner.Result(step, snapshot, result.getOutcome().getError()));
-    }
-
-    static Node ready(ClusterState state, String nodeId) throws IOException {
+    public static Node ready(ClusterState state, String nodeId) throws IOException {
         Node node = state.nodes().get(nodeId);
-        if (node == null || !ImageSurvey.canAnswer(node)) {
-            throw new IOException(
-                    node == null
-                            ? "its node has been removed"
-                            : "node " + DisplayFormat.name(node)
-                                    + (Nodes.isReady(node) ? " runs Docker Engine" : " is not ready"));
+        if (node == null) {
+            throw new IOException("its node has been removed");
+        } else if (!ImageSurvey.canAnswer(node)) {
+            throw new IOException("node " + DisplayFormat.name(node)
+                    + (Nodes.isReady(node) ? " runs Docker Engine" : " is not ready"));
+        } else if (OlderNodes.isPrevious(node)) {
+            throw new IOException("node " + DisplayFormat.name(node) + " runs an older Skep; upgrade it");
         }
         return node;
-    }
-
-    /** A worker must not have another project replaced by the restore of its own. */
-    private static void check(ProjectRecipe recipe, String name) throws IOException {
-        if (recipe.getDataCount() > LIST_MAX) {
-            throw new IOException("it has over " + LIST_MAX + " volumes and host paths; exclude some with labels");
-        } else if (!recipe.getName().equals(name)
-                || !recipe.getDataList().stream()
-                        .allMatch(data -> data.getName().matches("[\\w.-]{1,500}")
-                                && data.getVerdict().getSnapshot().matches("[0-9a-f]{8,64}")
-                                && data.getSerializedSize() < 8 << 10)) {
-            throw new IOException("its node has sent an invalid recipe");
-        }
-    }
-
-    private static void summarize(ProjectRecipe recipe, ProjectBackup.Builder result) {
-        recipe.getDataList()
-                .forEach(data -> result.addDataBuilder()
-                        .setName(data.getName())
-                        .setSource(data.getSource())
-                        .getReviewBuilder()
-                        .setVerdict(data.getVerdict()));
-        recipe.getOmissionsList().stream()
-                .sorted(Comparator.comparing(omission -> !omission.getBlocksStart()))
-                .limit(LIST_MAX)
-                .forEach(omission -> result.addOmissions(omission.toBuilder().setText(bounded(omission.getText()))));
-        recipe.getImagesList().stream()
-                .filter(image -> !image.getDigest().isEmpty() && image.getNamesCount() > 0)
-                .limit(LIST_MAX)
-                .forEach(image -> result.addImages(bounded(image.getNames(0))));
-        recipe.getNetworksList().stream()
-                .filter(network -> network.getSerializedSize() <= NETWORK_BYTES_MAX)
-                .limit(LIST_MAX)
-                .forEach(result::addNetworks);
-        result.setDirectory(bounded(recipe.getDirectory())).setSeveralMoments(bounded(recipe.getSeveralMoments()));
     }
 
     static String bounded(String text) {
         return text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX));
     }
 
-    /** A project's backup. */
-    record Saved(ResticSnapshot snapshot, ProjectRecipe recipe) {}
+    /**
+     * A backup of an app.
+     *
+     * @param passedOver why it is not the newest
+     */
+    record Saved(ResticSnapshot snapshot, ProjectRecipe recipe, List<String> passedOver) {}
 
-    Saved read(ProjectBackup record, @Nullable Instant at) throws IOException, InterruptedException {
-        ResticSnapshot snapshot = runner.find(RecipeSnapshots.tag(record.getKey()), "", at);
-        BackupSettings settings = BackupRunner.settings(cluster.localState());
+    /** Which backups count. */
+    enum Wanted {
+        SOUND,
+        ALSO_SUSPECT
+    }
+
+    /** Returns the newest backup up to a time that can be read. */
+    Saved read(ProjectBackup record, @Nullable Instant at, Wanted wanted, Map<String, String> damaged)
+            throws IOException, InterruptedException {
+        ClusterState state = cluster.localState();
+        BackupSettings settings = BackupRunner.settings(state);
         try (Restic restic = new Restic(settings.getRepository(), directories)) {
-            return new Saved(snapshot, RecipeSnapshots.read(restic, snapshot, settings));
+            List<ResticSnapshot> all = restic.snapshots();
+            RecipeSnapshots.Index index = new RecipeSnapshots.Index(all);
+            List<ResticSnapshot> candidates = new ArrayList<>(SnapshotSeries.select(
+                    all, Lookups.requireCluster(state).getId(), RecipeSnapshots.tag(record.getKey())));
+            List<String> passedOver =
+                    new ArrayList<>(restic.listingWarning().stream().toList());
+            boolean anySound = candidates.stream()
+                    .anyMatch(each ->
+                            index.isWhole(each) && suspicion(state, index, each).isEmpty());
+            for (var next = ResticSnapshot.latest(candidates, at);
+                    next.isPresent();
+                    next = ResticSnapshot.latest(candidates, at)) {
+                ResticSnapshot snapshot = next.get();
+                candidates.remove(snapshot);
+                Optional<String> fault = index.isWhole(snapshot)
+                        ? Optional.ofNullable(damaged.get(snapshot.id()))
+                                .or(() -> suspicion(state, index, snapshot)
+                                        .filter(_ -> wanted == Wanted.SOUND && anySound))
+                        : Optional.of("is damaged or has expired");
+                try {
+                    if (fault.isEmpty()) {
+                        return new Saved(snapshot, RecipeSnapshots.read(restic, snapshot, settings), passedOver);
+                    }
+                } catch (ResticException e) {
+                    if (!e.isDamage()) {
+                        throw e;
+                    }
+                    fault = Optional.of("is damaged: " + e.getMessage());
+                }
+                if (passedOver.size() < DAMAGED_BACKUPS_MAX) {
+                    passedOver.add(SnapshotSeries.passedOver(snapshot, fault.orElseThrow()));
+                }
+            }
+            throw new CommandException(
+                    Code.NOT_FOUND,
+                    "the repository has no backup of " + record.getKey()
+                            + (at == null ? "" : " from " + at + " or earlier")
+                            + (passedOver.isEmpty()
+                                    ? "; see \"skep backup ls\""
+                                    : " that is not damaged; run \"skep backup check\""));
         }
     }
 
+    private static Optional<String> suspicion(ClusterState state, RecipeSnapshots.Index index, ResticSnapshot recipe) {
+        return Stream.concat(Stream.of(recipe), index.data(recipe).stream())
+                .filter(each -> each.facts().isSuspect()
+                        && SnapshotSeries.of(state, List.of(each), each).isSuspect(each))
+                .findFirst()
+                .map(each -> each.equals(recipe)
+                        ? each.facts().suspicion()
+                        : "is suspect: " + each.tag().substring(each.tag().lastIndexOf('/') + 1) + " "
+                                + each.facts().suspicion());
+    }
+
     /**
-     * Restores a project.
+     * Restores an app. Without a time, it takes the newest backup that is sound.
      *
-     * @param order has the options, and the name of the data unless it restores the whole project
+     * @param order has the options, and the name of the data unless it restores the whole app
      */
     public AppRestoreReport restore(
             ProjectBackup record, Node node, @Nullable Instant at, ProjectRestoreOrder.Builder order)
@@ -172,7 +161,23 @@ public final class ProjectRunner {
                                 + record.getKey() + " --to " + DisplayFormat.name(node) + "\"");
             }
         }
-        Saved saved = read(record, at);
+        Map<String, String> damaged = new HashMap<>();
+        while (true) {
+            Saved saved = read(record, at, at == null ? Wanted.SOUND : Wanted.ALSO_SUSPECT, damaged);
+            try {
+                return restore(record, ready(state, node.getId()), saved, order.clone());
+            } catch (ResticException e) {
+                // An owner who has seen a plan, or has named a time, gets that backup or none.
+                if (!e.isDamage() || at != null || damaged.size() == DAMAGED_BACKUPS_MAX) {
+                    throw e;
+                }
+                damaged.put(saved.snapshot().id(), "is damaged: " + e.getMessage());
+            }
+        }
+    }
+
+    private AppRestoreReport restore(ProjectBackup record, Node node, Saved saved, ProjectRestoreOrder.Builder order)
+            throws IOException, InterruptedException {
         ProjectRecipe.Builder recipe = saved.recipe().toBuilder();
         List<ProjectRecipe.Data.Builder> data = recipe.getDataBuilderList().stream()
                 .filter(each -> order.getData().isEmpty() || each.getName().equals(order.getData()))
@@ -189,34 +194,44 @@ public final class ProjectRunner {
                     .filter(now -> now.getName().equals(order.getData()))
                     .forEach(now -> data.getFirst().setSource(now.getSource()));
         }
-
         AppRestoreReport.Outcome outcome = cluster.nodes()
                 .restoreProject(
-                        ready(state, node.getId()),
-                        order.setRepository(BackupRunner.settings(state).getRepository())
+                        node,
+                        order.setRepository(BackupRunner.settings(cluster.localState())
+                                        .getRepository())
+                                .setKey(record.getKey())
                                 .setRecipe(recipe)
                                 .setSnapshot(saved.snapshot().id())
                                 .build());
-        if (!order.getDryRun()) {
+        if (!order.getDryRun()
+                && !(order.getUnlessExisting() && !outcome.existing().isEmpty())) {
             UpdateBackups.Builder change = UpdateBackups.newBuilder();
             change.getProjectRestoredBuilder().setKey(record.getKey()).setNodeId(node.getId());
             data.forEach(each -> change.getProjectRestoredBuilder()
                     .putSnapshots(each.getName(), each.getVerdict().getSnapshot()));
             var _ = cluster.execute(change);
         }
-        List<String> warnings = new ArrayList<>(outcome.warnings());
+        List<String> warnings = new ArrayList<>(saved.passedOver());
+        warnings.addAll(outcome.warnings());
         data.forEach(each -> warnings.addAll(BackupWarnings.ofRestore(each.getSource(), each.getVerdict())));
         if (order.getData().isEmpty()) {
-            recipe.getOmissionsList().forEach(omission -> warnings.add("the backup lacks " + omission.getText()));
+            recipe.getOmissionsList().stream()
+                    .filter(omission -> !omission.getUnmatched())
+                    .forEach(omission -> warnings.add("the backup lacks " + omission.getText()));
         }
         return new AppRestoreReport(
-                record.getName(),
+                SavedApps.appName(record.getName()),
                 DisplayFormat.name(node),
                 saved.snapshot().shortId(),
                 saved.snapshot().time().truncatedTo(ChronoUnit.SECONDS),
                 RecipeSnapshots.imageNames(saved.recipe()),
                 data.stream().map(ProjectRecipe.Data.Builder::getSource).toList(),
                 new AppRestoreReport.Outcome(
-                        outcome.existing(), outcome.missing(), outcome.alreadyRestored(), outcome.silent(), warnings));
+                        outcome.existing(),
+                        outcome.missing(),
+                        outcome.alreadyRestored(),
+                        outcome.silent(),
+                        warnings,
+                        outcome.notes()));
     }
 }

@@ -1,11 +1,15 @@
 package io.skep.backup.run;
 
+import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticException;
 import io.skep.backup.restic.ResticLocation;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.control.project.ProjectBackups;
 import io.skep.wire.BackupRepository;
+import io.skep.wire.BackupSettings;
+import io.skep.wire.ProjectBackup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,9 +19,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Repository operations that need the administrator's password: preparing it, and reading a cluster's state. */
 public final class RepositorySetup {
+    private static final Logger LOG = LoggerFactory.getLogger(RepositorySetup.class);
     private static final int NODE_PASSWORD_BYTES = 32;
 
     private final ResticDirectories directories;
@@ -71,6 +78,22 @@ public final class RepositorySetup {
             String password = HexFormat.of().formatHex(random);
             restic.addKey(password);
             return new Prepared(withKey(repository, password), created);
+        }
+    }
+
+    /**
+     * Returns the records of the apps in a cluster's last backup, so that they can be restored from a repository that
+     * it has used before.
+     */
+    public List<ProjectBackup> knownProjects(BackupSettings settings, String clusterId) throws InterruptedException {
+        try (Restic restic = new Restic(settings.getRepository(), directories)) {
+            List<ResticSnapshot> states = SnapshotSeries.select(restic.snapshots(), clusterId, ResticSnapshot.STATE);
+            return states.isEmpty()
+                    ? List.of()
+                    : ProjectBackups.all(BackupRunner.open(restic, states.getLast(), settings));
+        } catch (IOException e) {
+            LOG.warn("backup: failed to read which apps the repository has: {}", e.getMessage());
+            return List.of();
         }
     }
 

@@ -35,12 +35,15 @@ final class Retention {
      */
     static List<ResticSnapshot> expired(List<ResticSnapshot> snapshots, BackupSettings policy, ClusterState state) {
         Set<ResticSnapshot> kept = new HashSet<>();
+        RecipeSnapshots.Index index = new RecipeSnapshots.Index(snapshots);
         for (List<ResticSnapshot> ofTag : snapshots.stream()
+                .filter(each -> !RecipeSnapshots.isData(each)
+                        && (each.path().isEmpty() || !RecipeSnapshots.includes(each) || index.isWhole(each)))
                 .collect(Collectors.groupingBy(ResticSnapshot::tag))
                 .values()) {
             SnapshotSeries series = SnapshotSeries.of(state, ofTag, ofTag.getFirst());
             apply(policy, ofTag.reversed(), kept);
-            if (series.endsSuspect()) {
+            if (series.endsSuspect() || series.isSuspect(ofTag.getLast())) {
                 apply(policy, ofTag.reversed().stream().filter(series::isSound).toList(), kept);
             }
             ofTag.stream()
@@ -48,13 +51,18 @@ final class Retention {
                     .forEach(kept::add);
         }
         RecipeSnapshots.complete(kept, snapshots);
-        if (!isSavingProject(state, snapshots)) {
+        if (isSavingProject(state, snapshots)) {
+            snapshots.stream().filter(RecipeSnapshots::isData).forEach(kept::add);
+        } else {
             AppSnapshots.unusedImages(
                             snapshots.stream().filter(kept::contains).toList(),
                             Lookups.requireCluster(state).getBackups().getAppsList())
                     .forEach(kept::remove);
         }
-        return snapshots.stream().filter(each -> !kept.contains(each)).toList();
+        Set<String> needed = kept.stream().map(ResticSnapshot::shortId).collect(Collectors.toSet());
+        return snapshots.stream()
+                .filter(each -> !kept.contains(each) && (each.path().isEmpty() || !needed.contains(each.shortId())))
+                .toList();
     }
 
     /**

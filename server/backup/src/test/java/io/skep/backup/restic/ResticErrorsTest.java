@@ -45,4 +45,15 @@ final class ResticErrorsTest {
                 {not JSON
                 """)).hasMessage("restic: repository does not exist /(hidden) {not JSON");
     }
+
+    @Test
+    void aBannerOrARetriedUploadIsNoErrorAboutAFile() {
+        ResticErrors errors = new ResticErrors(List.of());
+        errors.add("subprocess ssh: Welcome to the NAS");
+        errors.add("Save(<data/0123456789>) returned error, retrying after 552ms: connection lost");
+        errors.add("error: lstat /srv/app/file: no such file or directory");
+        assertThat(errors.onlyVanishedFiles()).isTrue();
+        errors.add("error: read /srv/app/other: input/output error");
+        assertThat(errors.onlyVanishedFiles()).isFalse();
+    }
 }

@@ -18,11 +18,13 @@ final class SnapshotOrderTest {
 
     private void add(String id, int day) {
         String tags = "state," + SnapshotOrder.tagsAfter(repository);
-        repository.addFirst(ResticSnapshot.of(id, day(day), "c", List.of(tags.split(","))));
+        repository.addFirst(
+                ResticSnapshot.of(id, day(day), "c", List.of(tags.split(","))).getFirst());
     }
 
     private void addUnnumbered(String id, int day) {
-        repository.addFirst(ResticSnapshot.of(id, day(day), "c", List.of("state")));
+        repository.addFirst(
+                ResticSnapshot.of(id, day(day), "c", List.of("state")).getFirst());
     }
 
     private String latest(@Nullable Instant notAfter) {

@@ -116,7 +116,7 @@ final class AppSaverTest {
     }
 
     @Test
-    void leavesOutWhatARegistryHas() throws Exception {
+    void leavesOutOnlyWhatTheClusterRegistryHas() throws Exception {
         for (String name : List.of("shop/web:1", "shop/web@" + DIGEST)) {
             cluster.change(transaction -> transaction.put(
                     Kind.REGISTRY_IMAGE, RegistryImage.newBuilder().setId(name).build()));
@@ -126,9 +126,10 @@ final class AppSaverTest {
                     .as(version)
                     .isEmpty();
         }
+        restic.init();
         nodes.holders.add("oak");
         nodes.pullable = true;
-        assertThat(save("nginx:1", Map.of()).getImagesList()).isEmpty();
+        assertThat(save("nginx:1", Map.of()).getImagesList()).hasSize(1);
         assertThat(canStart()).isTrue();
     }
 

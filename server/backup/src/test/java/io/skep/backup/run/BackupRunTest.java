@@ -108,12 +108,11 @@ final class BackupRunTest {
     }
 
     @Test
-    void aHangingDumpHoldsUpOnlyItsOwnServiceAndTheRetention() throws Exception {
+    void aHangingDumpHoldsUpOnlyItsOwnAppAndTheRetention() throws Exception {
         FutureTask<List<Result>> results = start(List.of("state", "retention"));
-        expect("db-1", "web-1", "state");
+        expect("db-1", "db-2", "web-1", "state");
         succeed("web-1");
         succeed("db-1");
-        expect("db-2");
         succeed("db-2");
         expect("retention");
         assertThat(results.get()).hasSize(5);
@@ -129,7 +128,7 @@ final class BackupRunTest {
     @Test
     void aCancelledRunStartsNothingMore() throws Exception {
         FutureTask<List<Result>> results = start(List.of("retention"));
-        expect("db-1", "web-1");
+        expect("db-1", "db-2", "web-1");
         cluster.changeCluster(each -> each.getBackupsBuilder().setCancellations(1));
         assertThat(results.get()).containsExactly(new Result("run", "", "it was cancelled"));
         assertThat(cluster.events).isEmpty();

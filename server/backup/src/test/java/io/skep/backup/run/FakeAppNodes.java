@@ -6,7 +6,9 @@ import io.skep.backup.app.AppNodes;
 import io.skep.wire.AppBackup;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
+import io.skep.wire.InventoryOrder;
 import io.skep.wire.Node;
+import io.skep.wire.NodeInventory;
 import io.skep.wire.ProjectBackupOrder;
 import io.skep.wire.ProjectRecipe;
 import io.skep.wire.ProjectRestoreOrder;
@@ -48,6 +50,11 @@ final class FakeAppNodes implements AppNodes {
     @Override
     public SavedPaths savePaths(Node node, AppBackupCalls.Selection selection) {
         return SavedPaths.newBuilder().addAllAbsent(selection.paths()).build();
+    }
+
+    @Override
+    public NodeInventory inventory(Node node, InventoryOrder order) {
+        return NodeInventory.getDefaultInstance();
     }
 
     @Override

@@ -29,7 +29,7 @@ final class QueuedRestoreTest {
                         state -> Objects.requireNonNull(state.volumes().get("data"))
                                 .getNodeId(),
                         new ResticSnapshot(
-                                "0123abcd", Instant.EPOCH, "c", "volume=data", "u/1", 1, 0, SnapshotFacts.UNKNOWN));
+                                "0123abcd", Instant.EPOCH, "c", "volume=data", "u/1", 1, 0, SnapshotFacts.UNKNOWN, ""));
 
         assertThat(restored.job().getNodeId()).isEqualTo("b");
     }

@@ -23,7 +23,7 @@ final class RetentionTest {
         Instant time = Instant.parse("2026-06-01T03:00:00Z").plus(Duration.ofDays(day));
         count++;
         repository.add(new ResticSnapshot(
-                Integer.toString(count), time, "c", tag, generation, count, 0, SnapshotFacts.UNKNOWN));
+                Integer.toString(count), time, "c", tag, generation, count, 0, SnapshotFacts.UNKNOWN, ""));
         repository.removeAll(Retention.expired(repository, policy.build(), BackupFixtures.STATE));
     }
 
@@ -73,7 +73,8 @@ final class RetentionTest {
                 "",
                 ++count,
                 0,
-                new SnapshotFacts(null, "", List.of("old"), false, BackupOrigin.getDefaultInstance())));
+                new SnapshotFacts(null, "", List.of("old"), false, BackupOrigin.getDefaultInstance()),
+                ""));
         backUp("state", "", 1);
         backUp("app-image=new", "", 2);
         assertThat(kept()).containsExactly(1L, 2L, 3L, 4L);
@@ -98,7 +99,8 @@ final class RetentionTest {
                         "",
                         ++count,
                         0,
-                        SnapshotFacts.UNKNOWN));
+                        SnapshotFacts.UNKNOWN,
+                        ""));
             }
             repository.add(new ResticSnapshot(
                     "r" + day,
@@ -108,7 +110,8 @@ final class RetentionTest {
                     "",
                     ++count,
                     0,
-                    new SnapshotFacts(null, "", data, false, BackupOrigin.getDefaultInstance())));
+                    new SnapshotFacts(null, "", data, false, BackupOrigin.getDefaultInstance()),
+                    ""));
         }
         repository.removeAll(Retention.expired(repository, policy.build(), BackupFixtures.STATE));
         assertThat(kept()).containsExactly(1L, 2L, 3L, 6L, 7L);

@@ -72,7 +72,7 @@ final class SuspectBackupsTest {
         SnapshotFacts facts = new BackupJudge(restic, series(), origin.build(), dump, false).judge(data);
         count++;
         repository.add(new ResticSnapshot(
-                Integer.toString(count), Instant.ofEpochSecond(count), "c", "volume=data", "u/1", count, 0, facts));
+                Integer.toString(count), Instant.ofEpochSecond(count), "c", "volume=data", "u/1", count, 0, facts, ""));
         Transaction transaction = new Transaction(BackupFixtures.STATE, Instant.EPOCH);
         transaction.put(Kind.VOLUME, volume.build());
         repository.removeAll(Retention.expired(

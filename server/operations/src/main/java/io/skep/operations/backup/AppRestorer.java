@@ -10,6 +10,7 @@ import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.BackupRunner;
 import io.skep.backup.run.ProjectRunner;
+import io.skep.common.container.SavedApps;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.project.ProjectBackups;
@@ -57,6 +58,7 @@ public final class AppRestorer {
                     at,
                     ProjectRestoreOrder.newBuilder()
                             .setKeepExisting(request.keepExisting())
+                            .setUnlessExisting(request.unlessExisting())
                             .setDryRun(request.dryRun()));
         } else if (!request.node().isEmpty() || request.keepExisting()) {
             throw new ApiException(
@@ -64,8 +66,7 @@ public final class AppRestorer {
                     "no project named " + request.app()
                             + " has a backup; for the lost node of a stack, use \"skep volume restore --to\"");
         }
-        return new StackRestorer(provider, new BackupRunner(cluster, directories), directories, engine)
-                .restore(request.app(), at, request.dryRun());
+        return new StackRestorer(provider, cluster, directories, engine).restore(request.app(), at, request.dryRun());
     }
 
     public AppRestoreReport restoreData(ProjectBackups.Data data, String node, @Nullable Instant at, boolean dryRun)
@@ -108,13 +109,15 @@ public final class AppRestorer {
                             + " is not ready; choose another with --to");
         }
         Node node = ObjectLookup.findReadyNode(state, chosen.isEmpty() ? record.getNodeId() : chosen);
-        if (Rehearsal.isActive(state)) {
+        if (Rehearsal.isActive(state) && !SavedApps.isStack(record.getName())) {
             throw new ApiException(
                     409,
                     "a rehearsal runs no project, which could reach the real one's devices and shares; use \"skep backup drill\" in the real cluster");
         }
         try {
-            return new ProjectRunner(cluster, directories).restore(record, node, at, order);
+            return SavedApps.isStack(record.getName()) && !order.getDryRun()
+                    ? new StackRestorer(provider, cluster, directories, engine).restorePart(record, node, at, order)
+                    : new ProjectRunner(cluster, directories).restore(record, node, at, order);
         } catch (NodeRequests.RejectedException e) {
             throw new ApiException(e.status(), String.valueOf(e.getMessage()));
         }

@@ -50,7 +50,7 @@ public final class DirectoryRestorer {
         AppBackup.Directory saved = AppSaver.recorded(state, stack)
                 .filter(AppBackup::hasDirectory)
                 .orElseThrow(() -> new ApiException(
-                        404, "the backup has no project directory of stack " + stack + "; see \"skep backup apps\""))
+                        404, "the backup has no project directory of stack " + stack + "; see \"skep backup status\""))
                 .getDirectory();
         if (!saved.getNodeId().equals(node.getId())
                 && Nodes.isReady(state.nodes().get(saved.getNodeId()))) {

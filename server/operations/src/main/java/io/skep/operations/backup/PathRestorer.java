@@ -60,11 +60,21 @@ public final class PathRestorer {
         return parent == null ? path : HostPath.resolve(parent).resolve(path.getFileName());
     }
 
+    /** Returns only the entries that lead to other paths: directories without content, and symbolic links. */
+    public static SavedPaths outlines(SavedPaths saved) {
+        return SavedPaths.newBuilder()
+                .addAllEntries(saved.getEntriesList().stream()
+                        .filter(entry -> entry.getTar().isEmpty() || entry.getLink())
+                        .toList())
+                .build();
+    }
+
     /** Returns the paths that the host has in another version, or that did not exist at the time of the backup. */
     public static List<String> differing(SavedPaths saved) {
         return Stream.concat(
                         saved.getEntriesList().stream()
-                                .filter(entry -> !entry.getTar().isEmpty() && !PathSaver.isUnchanged(entry))
+                                .filter(entry ->
+                                        !entry.getTar().isEmpty() && !entry.getLink() && !PathSaver.isUnchanged(entry))
                                 .map(SavedPaths.Entry::getPath),
                         saved.getAbsentList().stream().filter(path -> Files.isRegularFile(Path.of(path))))
                 .filter(path -> Files.exists(Path.of(path), LinkOption.NOFOLLOW_LINKS))

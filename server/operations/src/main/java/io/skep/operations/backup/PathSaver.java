@@ -178,7 +178,8 @@ public final class PathSaver {
         PathSaver saver = new PathSaver();
         Path real = saver.resolve(path, 0);
         return Stream.concat(
-                        saver.entries.values().stream(),
+                        saver.entries.values().stream()
+                                .map(link -> link.toBuilder().setLink(true).build()),
                         Stream.of(withParents(itself ? real.resolve("-") : real).build()))
                 .toList();
     }

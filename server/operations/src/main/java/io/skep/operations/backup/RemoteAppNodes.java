@@ -7,6 +7,7 @@ import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.RestoredParts;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.backup.app.AppNodes;
+import io.skep.backup.restic.ResticException;
 import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import io.skep.manager.ClusterAccess;
@@ -16,7 +17,9 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AppBackup;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
+import io.skep.wire.InventoryOrder;
 import io.skep.wire.Node;
+import io.skep.wire.NodeInventory;
 import io.skep.wire.ProjectBackupOrder;
 import io.skep.wire.ProjectRecipe;
 import io.skep.wire.ProjectRestoreOrder;
@@ -39,7 +42,6 @@ final class RemoteAppNodes implements AppNodes {
     private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration EXPORT_TIMEOUT = Duration.ofHours(2);
 
-    /** The staging directory shares its disk with the Raft log and the volumes. */
     private final ClusterAccess cluster;
 
     RemoteAppNodes(ClusterAccess cluster) {
@@ -83,6 +85,14 @@ final class RemoteAppNodes implements AppNodes {
     }
 
     @Override
+    public NodeInventory inventory(Node node, InventoryOrder order) throws IOException, InterruptedException {
+        return NodeInventory.parseFrom(within(
+                EXPORT_TIMEOUT,
+                node,
+                () -> NodeRequests.send(cluster, node, AppBackupCalls.INVENTORY.at(), order.toByteString())));
+    }
+
+    @Override
     public ProjectRecipe saveProject(Node node, ProjectBackupOrder order) throws IOException, InterruptedException {
         return ProjectRecipe.parseFrom(
                 NodeRequests.send(cluster, node, AppBackupCalls.SAVE_PROJECT.at(), order.toByteString()));
@@ -91,9 +101,13 @@ final class RemoteAppNodes implements AppNodes {
     @Override
     public AppRestoreReport.Outcome restoreProject(Node node, ProjectRestoreOrder order)
             throws IOException, InterruptedException {
-        ByteString response =
-                NodeRequests.send(cluster, node, AppBackupCalls.RESTORE_PROJECT.at(), order.toByteString());
-        return AppBackupCalls.RESTORE_PROJECT.response().read(JsonView.read(response.toByteArray()));
+        try {
+            ByteString response =
+                    NodeRequests.send(cluster, node, AppBackupCalls.RESTORE_PROJECT.at(), order.toByteString());
+            return AppBackupCalls.RESTORE_PROJECT.response().read(JsonView.read(response.toByteArray()));
+        } catch (NodeRequests.RejectedException e) {
+            throw e.status() == AppRestoreReport.DAMAGED ? ResticException.ofDamage(String.valueOf(e.getMessage())) : e;
+        }
     }
 
     @Override

@@ -7,14 +7,22 @@ import io.skep.backup.app.AppSaver;
 import io.skep.backup.app.AppSnapshots;
 import io.skep.backup.app.AppVolumes;
 import io.skep.backup.app.ImageSurvey;
+import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.BackupRunner;
+import io.skep.backup.run.ProjectRunner;
+import io.skep.common.Times;
+import io.skep.common.container.SavedApps;
 import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.StackLabels;
+import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.project.ProjectBackups;
 import io.skep.control.service.dependency.ServiceStages;
 import io.skep.operations.ClusterProvider;
 import io.skep.operations.EngineProvider;
@@ -28,21 +36,28 @@ import io.skep.wire.BackupSettings;
 import io.skep.wire.ChangeServices;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
+import io.skep.wire.ProjectBackup;
+import io.skep.wire.ProjectRestoreOrder;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,14 +66,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class StackRestorer {
     private final ClusterProvider provider;
+    private static final Duration STOP_TIMEOUT = Duration.ofMinutes(10);
+
     private final BackupRunner runner;
+    private final ProjectRunner parts;
     private final ResticDirectories directories;
     private final EngineProvider engine;
     private final List<String> warnings = new ArrayList<>();
 
-    StackRestorer(ClusterProvider provider, BackupRunner runner, ResticDirectories directories, EngineProvider engine) {
+    StackRestorer(
+            ClusterProvider provider, BackupCluster cluster, ResticDirectories directories, EngineProvider engine) {
         this.provider = provider;
-        this.runner = runner;
+        this.runner = new BackupRunner(cluster, directories);
+        this.parts = new ProjectRunner(cluster, directories);
         this.directories = directories;
         this.engine = engine;
     }
@@ -67,11 +87,41 @@ final class StackRestorer {
             throws IOException, InterruptedException {
         ResticSnapshot snapshot = runner.find(ResticSnapshot.STATE, "", at);
         ClusterState saved = runner.readState(snapshot);
+        Optional<ResticSnapshot> sound = at == null ? lastSound(saved, name) : Optional.empty();
+        if (sound.isPresent()) {
+            warnings.add(SnapshotSeries.passedOver(snapshot, "is suspect"));
+            snapshot = sound.get();
+            saved = runner.readState(snapshot);
+        }
+        return restore(name, snapshot, saved, dryRun);
+    }
+
+    /** Returns the backup of the state that followed a stack's last sound data, if its latest data is suspect. */
+    private Optional<ResticSnapshot> lastSound(ClusterState saved, String name)
+            throws IOException, InterruptedException {
+        ClusterState state = provider.cluster().read();
+        Optional<Instant> soundAt = AppSaver.find(saved, name).stream()
+                .flatMap(stack -> new AppVolumes(saved).backedUp(stack).stream())
+                .map(volume -> BackupRecords.verdict(
+                        Objects.requireNonNullElse(state.volumes().get(volume.getName()), volume)))
+                .filter(verdict -> !verdict.getSuspicion().isEmpty() && verdict.hasSoundAt())
+                .map(verdict -> Times.of(verdict.getSoundAt()))
+                .min(Comparator.naturalOrder());
+        return soundAt.isEmpty()
+                ? Optional.empty()
+                : runner.snapshots().stream()
+                        .filter(each -> each.tag().equals(ResticSnapshot.STATE)
+                                && each.time().isAfter(soundAt.get()))
+                        .findFirst();
+    }
+
+    private AppRestoreReport restore(String name, ResticSnapshot snapshot, ClusterState saved, boolean dryRun)
+            throws IOException, InterruptedException {
         String stack = AppSaver.find(saved, name)
                 .orElseThrow(() -> new ApiException(
                         404,
                         "snapshot " + snapshot.shortId() + " has no app named " + name
-                                + "; see \"skep backup apps\", or choose another time with --at"));
+                                + "; see \"skep backup status\", or choose another time with --at"));
         List<Service> services = AppSaver.apps(saved).getOrDefault(stack, List.of());
         AppBackup app = AppSaver.recorded(saved, stack).orElse(AppBackup.getDefaultInstance());
         ClusterState state = provider.cluster().read();
@@ -96,10 +146,37 @@ final class StackRestorer {
                 .forEach(image ->
                         missing.add("image " + image + ", which the cluster registry no longer has; push it again"));
         app.getOmissionsList().forEach(omission -> warnings.add("the backup lacks " + omission.getText()));
-        List<String> data = volumes.keySet().stream()
+        List<String> data = new ArrayList<>(volumes.keySet().stream()
                 .map(volume -> volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath())
-                .toList();
-
+                .toList());
+        List<String> existing = new ArrayList<>(data);
+        List<String> notes = new ArrayList<>();
+        Map<ProjectBackup, Node> onNodes = new LinkedHashMap<>();
+        for (ProjectBackup record : ProjectBackups.all(state)) {
+            Node node = state.nodes().get(record.getNodeId());
+            if (!record.getName().equals(SavedApps.ofStack(stack))
+                    || ProjectBackups.all(saved).stream()
+                            .noneMatch(then -> then.getKey().equals(record.getKey())
+                                    && !then.getGone()
+                                    && then.getOutcome().hasSucceededAt())) {
+                continue;
+            } else if (node == null || !Nodes.isReady(node)) {
+                missing.add(
+                        "the node of its other data; run \"skep app restore " + record.getKey() + " --to NODE\" first");
+                continue;
+            }
+            onNodes.put(record, node);
+            AppRestoreReport part = parts.restore(
+                    record,
+                    node,
+                    snapshot.time(),
+                    ProjectRestoreOrder.newBuilder().setDryRun(true));
+            data.addAll(part.data());
+            existing.addAll(part.outcome().existing());
+            missing.addAll(part.outcome().missing());
+            warnings.addAll(part.outcome().warnings());
+            notes.addAll(part.outcome().notes());
+        }
         if (!dryRun) {
             if (!missing.isEmpty()) {
                 throw new ApiException(409, StackUpdates.title(stack) + " needs " + String.join("; and ", missing));
@@ -108,7 +185,7 @@ final class StackRestorer {
                     .anyMatch(tree -> tree.stack().equals(stack))) {
                 var _ = runner.restoreFiles(runner.find(ResticSnapshot.FILES, "", snapshot.time()), saved);
             }
-            replace(saved, stack, app, volumes, snapshot.time());
+            replace(saved, stack, app, volumes, onNodes, snapshot.time());
         }
         return new AppRestoreReport(
                 StackLabels.appName(stack),
@@ -117,7 +194,38 @@ final class StackRestorer {
                 snapshot.time().truncatedTo(ChronoUnit.SECONDS),
                 images.stream().map(UpdatedImages::shortName).toList(),
                 data,
-                new AppRestoreReport.Outcome(data, missing, false, List.of(), warnings));
+                new AppRestoreReport.Outcome(existing, missing, false, List.of(), warnings, notes));
+    }
+
+    /** Restores what a stack has on one node besides its recorded volumes. Its services there wait for that. */
+    AppRestoreReport restorePart(
+            ProjectBackup record, Node node, @Nullable Instant at, ProjectRestoreOrder.Builder order)
+            throws IOException, InterruptedException {
+        ClusterState state = provider.cluster().read();
+        List<Service> running = state.tasksOfNode(node.getId()).stream()
+                .filter(task -> !TaskStates.isTerminal(task))
+                .flatMap(task -> Stream.ofNullable(state.services().get(task.getServiceId())))
+                .filter(service -> !service.getStopped()
+                        && !isJob(service)
+                        && SavedApps.ofStack(StackUpdates.stackOf(service)).equals(record.getName()))
+                .distinct()
+                .toList();
+        change(ChangeServices.Action.STOP, running);
+        try {
+            awaitStopped(running, node);
+            return parts.restore(record, node, at, order);
+        } finally {
+            change(ChangeServices.Action.START, running);
+        }
+    }
+
+    private void awaitStopped(List<Service> services, Node node) throws InterruptedException {
+        Set<String> ids = services.stream().map(Service::getId).collect(Collectors.toSet());
+        var _ = provider.cluster()
+                .awaitLocalState(
+                        state -> state.tasksOfNode(node.getId()).stream()
+                                .noneMatch(task -> ids.contains(task.getServiceId()) && !TaskStates.isTerminal(task)),
+                        STOP_TIMEOUT);
     }
 
     private static String owner(ClusterState state, VolumeRecord saved) {
@@ -126,7 +234,12 @@ final class StackRestorer {
     }
 
     private void replace(
-            ClusterState saved, String stack, AppBackup app, Map<VolumeRecord, ResticSnapshot> volumes, Instant time)
+            ClusterState saved,
+            String stack,
+            AppBackup app,
+            Map<VolumeRecord, ResticSnapshot> volumes,
+            Map<ProjectBackup, Node> onNodes,
+            Instant time)
             throws IOException, InterruptedException {
         String stopped = "; " + StackUpdates.title(stack) + " stays stopped until you repeat the restore";
         ImageRestorer images = new ImageRestorer(engine.engine().images(), directories);
@@ -143,9 +256,14 @@ final class StackRestorer {
                 throw new IOException("failed to restore volume " + name + ": " + job.getError() + stopped);
             }
         }
+        for (Map.Entry<ProjectBackup, Node> part : onNodes.entrySet()) {
+            awaitStopped(
+                    present(stack).stream().filter(service -> !isJob(service)).toList(), part.getValue());
+            var _ = parts.restore(part.getKey(), part.getValue(), time, ProjectRestoreOrder.newBuilder());
+        }
         Node home =
                 provider.cluster().localState().nodes().get(app.getDirectory().getNodeId());
-        if (home != null && Nodes.isReady(home)) {
+        if (home != null && Nodes.isReady(home) && !onNodes.containsValue(home)) {
             try (Restic restic = new Restic(settings.getRepository(), directories)) {
                 byte[] files =
                         AppSnapshots.readFiles(restic, runner.find(AppSnapshots.filesTag(stack), "", time), settings);

@@ -138,6 +138,14 @@ final class Drill {
                     .build();
         }
         long needed = FREE_BYTES_MIN + bytes(downloads);
+        if (order.getBytesMax() > 0 && needed > order.getBytesMax()) {
+            return result(
+                            DrillRecord.Result.IMPOSSIBLE,
+                            "it needs " + ByteSizes.format(needed) + ", and a scheduled drill may take "
+                                    + ByteSizes.format(order.getBytesMax())
+                                    + "; run \"skep backup drill\" to try it all the same")
+                    .build();
+        }
         long free = Files.getFileStore(scratch).getUsableSpace();
         if (needed > free) {
             return result(
@@ -171,7 +179,12 @@ final class Drill {
         Map<DrillMember, Container> containers = new LinkedHashMap<>();
         for (DrillMember member : members) {
             withheld.addAll(member.privileges());
-            containers.put(member, create(member, members, mounts, shipped));
+            Container container = create(member, members, mounts, shipped);
+            containers.put(member, container);
+            Optional<Path> layer = mounts.layerOf(member.id());
+            if (layer.isPresent()) {
+                ContainerLayers.copyInto(container, layer.get());
+            }
         }
         Optional<DrillJudge.Failure> failure = new DrillJudge(containers).run();
         if (failure.isEmpty()) {
@@ -191,8 +204,11 @@ final class Drill {
         long bytes =
                 order.getShippedFilesSnapshot().isEmpty() ? 0 : 2 * downloads.bytes(order.getShippedFilesSnapshot());
         for (ProjectRecipe.Data data : recipe.getDataList()) {
-            bytes += downloads.bytes(downloads.snapshot(data));
+            bytes += downloads.bytes(data);
         }
+        bytes += recipe.getSealedList().stream()
+                .mapToLong(ProjectRecipe.Sealed::getBytes)
+                .sum();
         for (ProjectRecipe.Image image : recipe.getImagesList()) {
             if (!image.getDigest().isEmpty()) {
                 bytes += (downloads.has(image) ? 1 : 5) * downloads.bytes(downloads.snapshot(image));

@@ -87,7 +87,7 @@ final class DrillJudge {
         ContainerState state = container.record().getState();
         Long started = startedNanos.get(member);
         if (member.mayComplete()
-                && member.ports().isEmpty()
+                && member.ports().getTcpCount() == 0
                 && state.getStatus() == ContainerStatus.EXITED
                 && state.getExitCode() == 0) {
             return Optional.empty();

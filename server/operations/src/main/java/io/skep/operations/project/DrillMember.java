@@ -29,15 +29,17 @@ import java.util.Set;
 /**
  * A container of an app, as a drill starts it.
  *
+ * @param id of the container or task that it stands for
  * @param original with the mounts and privileges that it really has
  * @param joins the name of the member whose network namespace it shares, or empty
  * @param mayComplete whether an exit with 0 is a success
  */
 record DrillMember(
         String name,
+        String id,
         CreateContainer original,
         List<String> aliases,
-        List<Integer> ports,
+        ProjectRecipe.Ports ports,
         String joins,
         boolean mayComplete) {
     private static final int CPU_SHARES = 64;
@@ -59,7 +61,8 @@ record DrillMember(
             boolean awaited = objects.containers().stream()
                     .anyMatch(other -> ("," + DockerSnapshot.label(other, ProjectMember.DEPENDS_ON))
                             .contains("," + DockerSnapshot.service(container) + ":service_completed_successfully"));
-            if (!DockerSnapshot.isRunning(container) && !awaited) {
+            if ((!DockerSnapshot.isRunning(container) && !awaited)
+                    || DockerSnapshot.label(container, ProjectMember.ONE_OFF).equalsIgnoreCase("true")) {
                 continue;
             }
             CreateContainer.Builder request = objects.request(json, container).toBuilder();
@@ -97,10 +100,10 @@ record DrillMember(
             String joined = host.getNetworkMode().replaceFirst("^container:", "");
             members.add(new DrillMember(
                     DockerSnapshot.name(container),
+                    container.text("Id"),
                     request.build(),
                     aliases.stream().distinct().toList(),
-                    recipe.getListeningOrDefault(container.text("Id"), ProjectRecipe.Ports.getDefaultInstance())
-                            .getTcpList(),
+                    recipe.getListeningOrDefault(container.text("Id"), ProjectRecipe.Ports.getDefaultInstance()),
                     host.getNetworkMode().startsWith("container:") && names.contains(joined) ? joined : "",
                     awaited || host.getRestartPolicy().getName().matches("|no|on-failure")));
         }
@@ -119,9 +122,13 @@ record DrillMember(
             request.getHostConfigBuilder().addAllMounts(files.write(task, node));
             members.add(new DrillMember(
                     task.getServiceAnnotations().getName(),
+                    task.getId(),
                     request.build(),
                     member.getAliasesList(),
-                    member.getPortsList(),
+                    ProjectRecipe.Ports.newBuilder()
+                            .addAllTcp(member.getPortsList())
+                            .putAllHttpPaths(member.getHttpPathsMap())
+                            .build(),
                     member.getJoins(),
                     task.getSpec().hasRestart()
                             && task.getSpec().getRestart().getCondition() != RestartPolicy.RestartCondition.ANY));

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /** Restores an app's data and files in scratch space, and gives each of its mounts a source there. */
@@ -23,8 +24,10 @@ final class DrillMounts {
     private final Path scratch;
     private final Path secrets;
     private final Set<String> withheld;
-    /** By the volume's name, or the real host path. */
-    private final Map<String, Path> trees = new HashMap<>();
+    /** By the volume's name, or the real host path. A directory comes before the paths inside it. */
+    private final Map<String, Path> trees = new TreeMap<>();
+    /** The containers' own files, by their IDs. */
+    private final Map<String, Path> layers = new HashMap<>();
 
     private int emptyCount;
 
@@ -40,11 +43,18 @@ final class DrillMounts {
     }
 
     void download(RecipeDownloads downloads) throws IOException, InterruptedException {
+        DownloadBatch batch = downloads.batch(scratch.resolve("data"));
         for (ProjectRecipe.Data data : recipe.getDataList()) {
-            trees.put(
-                    real(data.getSource()),
-                    downloads.download(downloads.snapshot(data), scratch.resolve("data-" + trees.size())));
+            trees.put(real(data.getSource()), batch.add(data));
         }
+        for (ProjectRecipe.Sealed sealed : recipe.getSealedList()) {
+            switch (sealed.getKind()) {
+                case PATH -> trees.put(sealed.getPath(), batch.add(sealed, recipe.getSealedKey()));
+                case LAYER -> layers.put(sealed.getContainerId(), batch.add(sealed, recipe.getSealedKey()));
+                case SETTING, TOP_FILES, UNRECOGNIZED -> {}
+            }
+        }
+        batch.run();
         try (ConfinedRoot root = ConfinedRoot.of(Files.createDirectory(files()))) {
             for (SavedPaths.Entry entry : recipe.getFiles().getEntriesList()) {
                 String parent = entry.getPath().replaceFirst("/[^/]*$", "");
@@ -125,6 +135,10 @@ final class DrillMounts {
         return path != null && Files.exists(path) && path.toRealPath().startsWith(scratch.toRealPath())
                 ? Optional.of(path.toRealPath())
                 : Optional.empty();
+    }
+
+    Optional<Path> layerOf(String containerId) {
+        return Optional.ofNullable(layers.get(containerId));
     }
 
     boolean has(Mount mount) {

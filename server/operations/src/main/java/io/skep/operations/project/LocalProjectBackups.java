@@ -7,14 +7,21 @@ import io.skep.common.EngineException;
 import io.skep.engine.Engine;
 import io.skep.engine.volume.NameLocks;
 import io.skep.operations.Requester;
-import io.skep.task.data.backup.EngineVolumeJobs;
+import io.skep.operations.inventory.AppSurvey;
+import io.skep.operations.inventory.FormerContainers;
+import io.skep.operations.inventory.HostSettings;
+import io.skep.operations.inventory.NodeData;
+import io.skep.task.data.backup.Moments;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
+import io.skep.wire.InventoryOrder;
+import io.skep.wire.NodeInventory;
 import io.skep.wire.ProjectBackupOrder;
 import io.skep.wire.ProjectNeeds;
 import io.skep.wire.ProjectRecipe;
 import io.skep.wire.ProjectRestoreOrder;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -29,31 +36,37 @@ public final class LocalProjectBackups {
     /** Stands for all drills among the projects' names, which have no space. */
     private static final String DRILLS = "all drills";
 
+    private final ProjectHost host;
     private final Engine engine;
-    private final DockerJson json;
-    private final EngineVolumeJobs jobs;
-    private final ResticDirectories directories;
-    private final ProjectJournals journals;
+    private final Moments moments;
     private final NameLocks locks = new NameLocks();
+    /** Two apps that share data must not restore it at the same time. */
+    private final NameLocks sources = new NameLocks();
 
-    public LocalProjectBackups(Engine engine, DockerJson json, EngineVolumeJobs jobs) {
+    /** @param configFile the daemon's, which need not exist */
+    public LocalProjectBackups(Engine engine, DockerJson json, Moments moments, Path configFile) {
         this.engine = engine;
-        this.json = json;
-        this.jobs = jobs;
-        this.directories = ResticDirectories.of(
-                engine.settings().dataRoot(), engine.settings().execRoot());
-        this.journals = new ProjectJournals(engine);
+        this.moments = moments;
+        this.host = new ProjectHost(
+                engine,
+                json,
+                ResticDirectories.of(
+                        engine.settings().dataRoot(), engine.settings().execRoot()),
+                new ProjectJournals(engine),
+                new FormerContainers(engine),
+                new HostSettings(configFile, engine.settings().registries()));
     }
 
     /** Finishes in the background what an earlier daemon has begun. It needs no manager. */
     public void resume() {
+        host.former().follow();
         if (Drill.hasLeftovers(engine)) {
             inBackground(DRILLS, () -> Drill.clean(engine));
         }
-        for (String project : journals.unfinished()) {
+        for (String project : host.journals().unfinished()) {
             inBackground(
                     project,
-                    () -> new ProjectInstaller(engine, json, journals, project)
+                    () -> host.installer(project)
                             .resume()
                             .forEach(warning -> LOG.warn("backup: project {}: {}", project, warning)));
         }
@@ -73,24 +86,35 @@ public final class LocalProjectBackups {
         });
     }
 
+    public NodeInventory inventory(InventoryOrder order) throws InterruptedException {
+        return run("the inventory", () -> {
+            NodeData data = host.inventory(order.getScope());
+            SealedArchives.retain(host.directories(), data.apps());
+            NodeInventory.Builder found = NodeInventory.newBuilder();
+            for (String app : data.apps()) {
+                ProjectRecipe.Builder recipe = found.addAppsBuilder().setName(app);
+                if (order.getMeasure()) {
+                    new AppSurvey(engine, data, AppSurvey.LargeData.SAVE, recipe).measure(host.settings());
+                }
+            }
+            return found.build();
+        });
+    }
+
     public ProjectRecipe save(ProjectBackupOrder order) throws InterruptedException {
-        return run(
-                order.getRecord().getName(),
-                () -> new ProjectSaver(engine, json, jobs, directories, journals, order).run());
+        return run(order.getRecord().getName(), () -> new ProjectSaver(host, moments, order).run());
     }
 
     public AppRestoreReport.Outcome restore(ProjectRestoreOrder order) throws InterruptedException {
-        return run(
-                order.getRecipe().getName(),
-                () -> new ProjectRestorer(engine, json, directories, journals, order).run());
+        return run(order.getRecipe().getName(), () -> new ProjectRestorer(host, sources, order).run());
     }
 
     public ProjectNeeds survey(String name) throws InterruptedException {
-        return run("survey of " + name, () -> LocalProjectCopies.survey(engine, json, name));
+        return run("survey of " + name, () -> LocalProjectCopies.survey(engine, host.json(), name));
     }
 
     public DrillRecord drill(DrillOrder order) throws InterruptedException {
-        return run(DRILLS, () -> new Drill(engine, json, directories, order).run());
+        return run(DRILLS, () -> new Drill(engine, host.json(), host.directories(), order).run());
     }
 
     /** Uses a platform thread, because a disk may block it. It is interrupted when the manager cancels. */

@@ -1,11 +1,15 @@
 package io.skep.operations.project;
 
 import io.skep.common.container.ProjectMember;
+import io.skep.common.container.SavedApps;
+import io.skep.common.volume.OldData;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
+import io.skep.engine.file.HostMounts;
 import io.skep.engine.project.LocalProject;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.DataHolds;
+import io.skep.engine.record.Volume;
 import io.skep.operations.backup.PathRestorer;
 import io.skep.task.data.path.BoundPath;
 import io.skep.task.data.path.PathSwap;
@@ -13,16 +17,22 @@ import io.skep.wire.ProjectJournal;
 import io.skep.wire.ProjectJournal.Phase;
 import io.skep.wire.ProjectRecipe;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Puts downloaded data in place, and creates a project's containers from its recipe. Each phase is in the journal
@@ -141,14 +151,15 @@ final class ProjectInstaller {
                 yield stopped.toBuilder().setPhase(Phase.CREATING).build();
             }
             case CREATING -> {
-                ProjectJournals.deleteStaged(journal);
                 ProjectJournal.Builder next =
                         journal.toBuilder().setPhase(Phase.STARTING).clearStaged();
-                yield (whole
-                                ? next.addAllStoppedIds(new RecipeCreator(engine, json, name, true, warnings)
-                                        .create(journal.getOrder().getRecipe(), _ -> true))
-                                : next)
-                        .build();
+                if (whole) {
+                    next.addAllStoppedIds(new RecipeCreator(engine, json, name, true, warnings)
+                            .create(journal.getOrder().getRecipe(), this::mayTag));
+                    new ContainerLayers(engine).install(journal);
+                }
+                ProjectJournals.deleteStaged(journal);
+                yield next.build();
             }
             case STARTING -> {
                 engine.containers().holds().release(name);
@@ -167,12 +178,26 @@ final class ProjectInstaller {
         };
     }
 
+    /** The host's own backup has the tags of all apps, as they were then. */
+    private boolean mayTag(String tag) {
+        return SavedApps.isProject(name) || !engine.images().queries().has(tag);
+    }
+
+    /** Returns the absolute paths of a host path's holes. */
+    static Stream<String> holes(String source, Collection<String> holes) {
+        return holes.stream().filter(_ -> source.startsWith("/")).map(hole -> source + "/" + hole);
+    }
+
     private DataHolds.Hold hold(ProjectJournal journal) throws IOException {
         return DataHolds.Hold.newBuilder()
                 .setProject(name)
                 .setWhole(journal.getOrder().getData().isEmpty())
                 .addAllSources(journal.getStagedList().stream()
                         .map(ProjectJournal.Staged::getSource)
+                        .filter(source -> !source.isEmpty())
+                        .toList())
+                .addAllHoles(journal.getStagedList().stream()
+                        .flatMap(staged -> holes(staged.getSource(), staged.getHolesList()))
                         .toList())
                 .addAllOwnIds(new RecipeObjects(journal.getOrder().getRecipe())
                         .containers().stream()
@@ -211,21 +236,64 @@ final class ProjectInstaller {
         if (whole) {
             warnings.addAll((journal.getOrder().getKeepExisting()
                             ? PathRestorer.restore(recipe.getFiles())
-                            : PathRestorer.replace(recipe.getFiles(), journal.getSuffix()))
+                            : PathRestorer.replace(
+                                    recipe.getFiles().toBuilder().clearAbsent().build(), journal.getSuffix()))
                     .warnings());
         }
-        RecipeObjects objects = new RecipeObjects(recipe);
+        for (String newer : journal.getNewerFilesList()) {
+            PathSwap.setAside(Path.of(newer), journal.getSuffix());
+        }
         for (ProjectJournal.Staged staged : journal.getStagedList()) {
             Path tree = Path.of(staged.getTree());
-            if (!Files.exists(tree) && !Files.exists(PathSwap.installing(tree))) {
+            if (staged.getSource().isEmpty()) {
                 continue;
             }
-            if (staged.getSource().startsWith("/")) {
-                PathSwap.replace(BoundPath.ofMissing(staged.getSource()), tree, journal.getSuffix());
-            } else {
-                engine.volumes()
-                        .staging()
-                        .replaceUnpinned(tree, objects.volumeRequest(staged.getSource()), journal.getSuffix());
+            boolean pending = Files.exists(tree, LinkOption.NOFOLLOW_LINKS) || Files.exists(PathSwap.installing(tree));
+            if (!staged.getSource().startsWith("/")) {
+                if (pending) {
+                    engine.volumes()
+                            .staging()
+                            .replaceUnpinned(
+                                    tree,
+                                    new RecipeObjects(recipe).volumeRequest(staged.getSource()),
+                                    journal.getSuffix());
+                }
+                returnHoles(staged, journal.getSuffix());
+            } else if (pending
+                    && staged.getEntry()
+                    && staged.getHolesCount() == 0
+                    && !HostMounts.isMounted(Path.of(staged.getSource()))) {
+                Path path = Path.of(staged.getSource());
+                PathSwap.replaceEntry(
+                        BoundPath.ofMissing(String.valueOf(path.getParent()))
+                                .real()
+                                .resolve(path.getFileName()),
+                        tree,
+                        journal.getSuffix());
+            } else if (pending) {
+                PathSwap.replace(
+                        BoundPath.ofMissing(staged.getSource()),
+                        tree,
+                        journal.getSuffix(),
+                        Set.copyOf(staged.getHolesList()));
+            }
+        }
+    }
+
+    /** Moves what the owner has excluded from a volume's old data back into it. */
+    private void returnHoles(ProjectJournal.Staged staged, String suffix) throws IOException {
+        Volume old = engine.volumes().find(OldData.volumeName(staged.getSource(), suffix));
+        for (String hole : old == null ? List.<String>of() : staged.getHolesList()) {
+            try {
+                Files.move(
+                        DownloadBatch.inside(Path.of(Objects.requireNonNull(old).getMountpoint()), Path.of(hole)),
+                        DownloadBatch.inside(
+                                Path.of(engine.volumes()
+                                        .require(staged.getSource())
+                                        .getMountpoint()),
+                                Path.of(hole)));
+            } catch (NoSuchFileException | FileAlreadyExistsException _) {
+                // It stays in the old data.
             }
         }
     }

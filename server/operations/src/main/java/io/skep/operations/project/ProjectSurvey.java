@@ -1,22 +1,21 @@
 package io.skep.operations.project;
 
 import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.common.Times;
 import io.skep.common.container.ProjectMember;
 import io.skep.common.label.SkepLabel;
-import io.skep.common.text.ByteSizes;
-import io.skep.common.volume.AnonymousVolumeNames;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
-import io.skep.engine.file.HostMounts;
 import io.skep.engine.project.LocalProject;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
-import io.skep.engine.volume.Volumes;
 import io.skep.operations.backup.PathSaver;
+import io.skep.operations.inventory.ComposeFileFinder;
+import io.skep.operations.inventory.NodeData;
 import io.skep.task.container.ContainerStates;
 import io.skep.task.data.path.BoundPath;
 import io.skep.task.data.path.HostPathCheck;
@@ -24,34 +23,23 @@ import io.skep.task.data.path.HostPathReader;
 import io.skep.wire.ProjectRecipe;
 import io.skep.wire.SavedPaths;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Decides what the backup or the periodic copy of a project takes of each mount. It reads the host, and changes
- * nothing.
- */
+/** Decides what the periodic copy of a project takes of each mount. It reads the host, and changes nothing. */
 final class ProjectSurvey {
-    /** A larger host path is a library, which a label has to choose. */
-    static final long LIBRARY_BYTES_MIN = 10L << 30;
-
-    private static final List<String> MODES = List.of("off", "live", "pause", "stop");
     /** Every host has these, or they are interfaces of its kernel and daemons. */
     private static final Pattern OF_ANY_HOST = Pattern.compile(
             "/|.*\\.(sock|socket)|/(dev|proc|sys|run|var/run|lib|usr|tmp|var/log|var/lib/(docker|containerd)"
@@ -65,17 +53,6 @@ final class ProjectSurvey {
                             .equals(MountLabels.normalized(mount.getDestination())));
         }
 
-        String command() {
-            return mount.getWritable()
-                    ? labels.getOrDefault(SkepLabel.BACKUP_COMMAND.key(), "").strip()
-                    : "";
-        }
-
-        String mode() {
-            String value = labels.getOrDefault(SkepLabel.BACKUP.key(), "").toLowerCase(Locale.ROOT);
-            return MODES.contains(value) ? value : command().isEmpty() ? "pause" : "live";
-        }
-
         boolean isRunning() {
             return ContainerStates.isRunning(member.record().getState());
         }
@@ -85,25 +62,12 @@ final class ProjectSurvey {
         }
     }
 
-    /**
-     * A volume or host path that gets a snapshot.
-     *
-     * @param tree where its files are
-     */
-    record Data(String name, String source, Path tree, String mode, List<Use> uses) {}
-
-    /**
-     * What the survey is for.
-     *
-     * @param copy a periodic copy, which also takes libraries and the data that needs no backup
-     * @param repository the backups' location, or empty
-     * @param saved the sources that the last backup or copy has taken
-     */
-    record Purpose(boolean copy, String repository, List<String> saved) {}
+    /** @param tree where its files are */
+    private record Data(String source, Path tree) {}
 
     private final Engine engine;
     private final LocalProject project;
-    private final Purpose purpose;
+    private final List<String> copied;
     private final ProjectRecipe.Builder recipe;
     /** The mounts of the other containers, by source. */
     private final Map<String, List<ContainerRecord>> foreignWriters = new HashMap<>();
@@ -111,17 +75,20 @@ final class ProjectSurvey {
     private final List<Data> data = new ArrayList<>();
     private final Map<String, List<Use>> readOnly = new TreeMap<>();
     private final List<SavedPaths.Entry> outlines = new ArrayList<>();
-    private final Set<String> disks = new TreeSet<>();
 
-    /** @param recipe gets the files, and what is left out */
-    ProjectSurvey(Engine engine, LocalProject project, Purpose purpose, ProjectRecipe.Builder recipe) {
+    /**
+     * @param copied the sources that the last copy has taken
+     * @param recipe gets the files, and what is left out
+     */
+    ProjectSurvey(Engine engine, LocalProject project, List<String> copied, ProjectRecipe.Builder recipe) {
         this.engine = engine;
         this.project = project;
-        this.purpose = purpose;
+        this.copied = copied;
         this.recipe = recipe;
     }
 
-    List<Data> run() throws IOException, InterruptedException {
+    /** Returns the volumes and host paths to copy. */
+    List<String> run() throws IOException, InterruptedException {
         Set<String> own = project.members().stream()
                 .map(member -> member.record().getId())
                 .collect(Collectors.toSet());
@@ -132,17 +99,17 @@ final class ProjectSurvey {
                 record.getMountsList().stream()
                         .filter(MountPoint::getWritable)
                         .forEach(mount -> foreignWriters
-                                .computeIfAbsent(source(engine, mount), _ -> new ArrayList<>())
+                                .computeIfAbsent(NodeData.source(engine, mount), _ -> new ArrayList<>())
                                 .add(record));
             }
         }
         // Sorted, so that a directory comes before those inside it.
         Map<String, List<Use>> bySource = new TreeMap<>();
         for (LocalProject.Member member : project.members()) {
-            Map<String, String> labels = ownLabels(member);
+            Map<String, String> labels = NodeData.ownLabels(engine, member.record());
             member.record().getMountsList().stream()
                     .filter(mount -> List.of("volume", "bind").contains(mount.getType()))
-                    .forEach(mount -> bySource.computeIfAbsent(source(engine, mount), _ -> new ArrayList<>())
+                    .forEach(mount -> bySource.computeIfAbsent(NodeData.source(engine, mount), _ -> new ArrayList<>())
                             .add(new Use(member, mount, labels)));
             member.record().getHostConfig().getResources().getDevicesList().stream()
                     .filter(_ -> ContainerStates.isRunning(member.record().getState()))
@@ -156,59 +123,18 @@ final class ProjectSurvey {
             }
         }
         addFiles();
-        recipe.addAllDisks(purpose.copy() ? List.of() : disks);
-        return data;
+        return data.stream().map(Data::source).toList();
     }
 
-    /** An image must not run a command, or keep data out of the backup. */
-    private Map<String, String> ownLabels(LocalProject.Member member) throws IOException {
-        Map<String, String> labels = new HashMap<>(member.record().getConfig().getLabelsMap());
-        engine.containers().imageLabels(member.record()).forEach(labels::remove);
-        String mode = labels.getOrDefault(SkepLabel.BACKUP.key(), "pause");
-        if (!MODES.contains(mode.toLowerCase(Locale.ROOT))) {
-            throw new IOException("invalid value \"" + mode + "\" for label " + SkepLabel.BACKUP.key() + " of service "
-                    + member.place().service() + ": use pause, stop, live or off");
-        }
-        return labels;
-    }
-
-    /** Returns a volume's name or a host path. A volume with {@code o=bind} stands for its device. */
-    static String source(Engine engine, MountPoint mount) {
-        if (!mount.getType().equals("volume")) {
-            return MountLabels.normalized(mount.getSource());
-        }
-        Volume volume = engine.volumes().find(mount.getName());
-        String device = volume == null ? "" : volume.getOptionsOrDefault("device", "");
-        return volume != null
-                        && device.startsWith("/")
-                        && volume.getOptionsOrDefault("o", "").matches("(.*,)?r?bind(,.*)?")
-                ? MountLabels.normalized(device)
-                : mount.getName();
-    }
-
-    private void addVolume(String name, List<Use> uses) throws IOException {
+    private void addVolume(String name, List<Use> uses) {
         Volume volume = engine.volumes().require(name);
-        String mode = volume.getLabelsOrDefault(SkepLabel.BACKUP.key(), "").toLowerCase(Locale.ROOT);
         if (isDisposable(uses) || volume.getOptionsOrDefault("type", "").equals("tmpfs")) {
             return;
         } else if (!VolumeGeneration.appliesTo(volume)) {
             omit(uses, "volume " + name + " is on another server or has a plugin", false);
             share(name, uses);
-        } else if (mode.equals("off") && !purpose.copy()) {
-            omit(uses, "volume " + name + " has " + SkepLabel.BACKUP.key() + "=off", false);
-            need(name, uses);
         } else if (!isLeftOut(name, uses)) {
-            Use first = uses.getFirst();
-            data.add(new Data(
-                    volume.containsLabels(Volumes.ANONYMOUS) || name.matches("[0-9a-f]{64}")
-                            ? project.name() + "." + first.member().place().service() + "."
-                                    + first.member().place().number()
-                                    + AnonymousVolumeNames.words(first.mount().getDestination())
-                            : name,
-                    name,
-                    Path.of(volume.getMountpoint()),
-                    MODES.contains(mode) ? mode : mode(uses),
-                    uses));
+            data.add(new Data(name, Path.of(volume.getMountpoint())));
         }
     }
 
@@ -223,7 +149,7 @@ final class ProjectSurvey {
         }
         HostPathReader.Found found = HostPathCheck.read(path);
         if (!found.exists()) {
-            if (wasSaved(path)) {
+            if (copied.contains(path)) {
                 throw new IOException(path + " is missing; check that its disk is mounted");
             }
             omit(uses, path + " is missing", uses.stream().anyMatch(Use::isRunning));
@@ -233,24 +159,17 @@ final class ProjectSurvey {
         if (!real.toString().equals(path)) {
             recipe.putRealPaths(path, real.toString());
         }
-        Optional<Data> outer =
-                data.stream().filter(each -> real.startsWith(each.tree())).findFirst();
-        if (outer.isPresent()) {
-            data.set(data.indexOf(outer.get()), merged(outer.get(), uses));
+        if (data.stream().anyMatch(each -> real.startsWith(each.tree()))) {
+            return;
         } else if (isDisposable(uses)) {
             outline(path, Files.isDirectory(real));
         } else if (!isLeftOut(path, uses) && (chosen || !isTooWide(path, found, uses))) {
             if (uses.stream().anyMatch(use -> use.mount().getWritable()) || chosen) {
-                addPathData(path, uses, chosen);
+                addPathData(path, uses);
             } else {
                 readOnly.put(path, uses);
             }
         }
-    }
-
-    private static Data merged(Data outer, List<Use> inner) {
-        List<Use> all = Stream.concat(outer.uses().stream(), inner.stream()).toList();
-        return new Data(outer.name(), outer.source(), outer.tree(), mode(all), all);
     }
 
     /** A restore of such a path would return other apps, or a whole file server, to the past. */
@@ -260,9 +179,6 @@ final class ProjectSurvey {
                 .min(Comparator.naturalOrder());
         if (inner.isPresent()) {
             omit(uses, path + " contains " + inner.get() + ", which another app writes", false);
-            outline(path, true);
-        } else if (containsRepository(path)) {
-            omit(uses, path + " contains the backup repository", false);
             outline(path, true);
         } else if (found.state().getShared()) {
             omit(uses, path + " is on a file server", false);
@@ -274,44 +190,14 @@ final class ProjectSurvey {
         return true;
     }
 
-    private void addPathData(String path, List<Use> uses, boolean chosen) throws IOException {
+    private void addPathData(String path, List<Use> uses) throws IOException {
         Path real = BoundPath.of(path).real();
         if (!Files.isDirectory(real) && !Files.isRegularFile(real)) {
             need(path, uses);
-        } else if (!chosen && !purpose.copy() && !wasSaved(path) && exceeds(real, LIBRARY_BYTES_MIN)) {
-            omit(
-                    uses,
-                    path + " has over " + ByteSizes.format(LIBRARY_BYTES_MIN) + "; list "
-                            + uses.getFirst().mount().getDestination() + " in the service's label "
-                            + SkepLabel.BACKUP_MOUNTS.key() + " or " + SkepLabel.BACKUP_ELSEWHERE.key(),
-                    true);
-            need(path, uses);
         } else {
-            data.add(new Data(BackupMounts.bindName(project.name(), path), path, real, mode(uses), uses));
+            data.add(new Data(path, real));
             outline(path, false);
         }
-    }
-
-    private boolean wasSaved(String path) {
-        return purpose.saved().contains(path);
-    }
-
-    private static boolean exceeds(Path tree, long limit) throws IOException {
-        long[] bytes = {0};
-        Files.walkFileTree(tree, new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                bytes[0] += attributes.size();
-                return bytes[0] > limit ? FileVisitResult.TERMINATE : FileVisitResult.CONTINUE;
-            }
-
-            // The app deletes files meanwhile.
-            @Override
-            public FileVisitResult visitFileFailed(Path file, IOException e) {
-                return FileVisitResult.CONTINUE;
-            }
-        });
-        return bytes[0] > limit;
     }
 
     /** Applies the labels that exclude a mount, and leaves data that the project only reads to its writer. */
@@ -319,8 +205,6 @@ final class ProjectSurvey {
         List<ContainerRecord> writers = foreignWriters.getOrDefault(source, List.of());
         if (uses.stream().anyMatch(use -> use.isListedIn(SkepLabel.BACKUP_ELSEWHERE))) {
             omit(uses, "another tool backs it up", false);
-        } else if (mode(uses).equals("off") && !purpose.copy()) {
-            omit(uses, "its service has " + SkepLabel.BACKUP.key() + "=off", false);
         } else if (!writers.isEmpty()
                 && uses.stream().noneMatch(use -> use.mount().getWritable())) {
             omit(
@@ -340,25 +224,27 @@ final class ProjectSurvey {
     }
 
     private static boolean isDeclared(List<Use> uses) {
-        return mode(uses).equals("off") || uses.stream().anyMatch(use -> use.isListedIn(SkepLabel.BACKUP_ELSEWHERE));
-    }
-
-    /** The writers decide. If they disagree, the mode that protects more applies. */
-    private static String mode(List<Use> uses) {
-        List<Use> writers =
-                uses.stream().filter(use -> use.mount().getWritable()).toList();
-        return (writers.isEmpty() ? uses : writers)
-                .stream()
-                        .map(Use::mode)
-                        .max(Comparator.comparingInt(MODES::indexOf))
-                        .orElse("pause");
+        return uses.stream()
+                .anyMatch(use -> BackupMounts.isOff(use.labels()) || use.isListedIn(SkepLabel.BACKUP_ELSEWHERE));
     }
 
     /** The Compose files come first. A read-only path that does not fit beside them becomes data. */
     private void addFiles() throws IOException {
-        ComposeFileFinder compose = new ComposeFileFinder(project);
+        ComposeFileFinder compose = new ComposeFileFinder(
+                project.standalone()
+                        ? Map.of()
+                        : Collections.max(
+                                        project.members(),
+                                        Comparator.comparing(member ->
+                                                Times.of(member.record().getCreated())))
+                                .record()
+                                .getConfig()
+                                .getLabelsMap());
         recipe.setDirectory(compose.directory());
-        List<String> paths = Stream.concat(compose.all().stream(), readOnly.keySet().stream())
+        List<String> paths = Stream.concat(
+                        compose.all().stream()
+                                .filter(path -> compose.named().contains(path) || !MountLabels.isSystemPath(path)),
+                        readOnly.keySet().stream())
                 .distinct()
                 .toList();
         SavedPaths saved = save(paths);
@@ -367,7 +253,7 @@ final class ProjectSurvey {
                 .sorted()
                 .toList();
         for (String path : large) {
-            addPathData(path, readOnly.getOrDefault(path, List.of()), false);
+            addPathData(path, readOnly.getOrDefault(path, List.of()));
         }
         if (!large.isEmpty()) {
             saved = save(paths.stream().filter(path -> !large.contains(path)).toList());
@@ -398,19 +284,15 @@ final class ProjectSurvey {
                                         .filter(need -> need.startsWith("/")
                                                 && !MountLabels.isWithin(recipe.getDirectory(), need)))
                         .toList());
-        return purpose.copy() ? PathSaver.saveAsNamed(selection) : PathSaver.save(selection);
+        return PathSaver.saveAsNamed(selection);
     }
 
     private void outline(String path, boolean itself) throws IOException {
-        outlines.addAll(
-                purpose.copy()
-                        ? List.of(PathSaver.outlineAsNamed(Path.of(path), itself))
-                        : PathSaver.outline(Path.of(path), itself));
-        disks.add(HostMounts.containing(Path.of(path).toRealPath()).target().toString());
+        outlines.add(PathSaver.outlineAsNamed(Path.of(path), itself));
     }
 
     private void share(String source, List<Use> uses) {
-        if (purpose.copy() && uses.stream().anyMatch(use -> use.mount().getWritable())) {
+        if (uses.stream().anyMatch(use -> use.mount().getWritable())) {
             recipe.addShares(source);
         }
     }
@@ -421,13 +303,9 @@ final class ProjectSurvey {
         }
     }
 
-    private void omit(List<Use> uses, String reason, boolean blocksStart) {
+    private void omit(List<Use> uses, String reason, boolean missing) {
         recipe.addOmissionsBuilder()
                 .setText(uses.getFirst().title() + ": " + reason)
-                .setBlocksStart(blocksStart);
-    }
-
-    private boolean containsRepository(String directory) {
-        return MountLabels.isWithin(purpose.repository(), directory);
+                .setMissing(missing);
     }
 }

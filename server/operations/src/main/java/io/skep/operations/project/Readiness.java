@@ -1,28 +1,37 @@
 package io.skep.operations.project;
 
+import io.skep.control.network.proxy.ProbeLabel;
 import io.skep.engine.Engine;
 import io.skep.engine.project.LocalProject;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
+import io.skep.engine.record.EndpointSettings;
 import io.skep.network.kernel.NamespaceProbe;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.task.container.ContainerStates;
 import io.skep.wire.ProjectRecipe;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Judges whether a container answers, by its process, its health check and its listening ports. */
+/** Judges whether a container answers, by its process, its health check, its listening ports and its probes. */
 final class Readiness {
     /** A higher port that the container does not expose was probably chosen at random. */
     private static final int FIXED_PORT_MAX = 32767;
 
     private static final int PORTS_MAX = 32;
+    private static final int REQUEST_MILLIS = 5000;
 
     static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(3);
     static final Duration POLL_PERIOD = Duration.ofMillis(200);
@@ -59,7 +68,8 @@ final class Readiness {
     }
 
     /** Returns why a container does not answer, or an empty string. */
-    static String problem(ContainerRecord record, List<Integer> ports) {
+    static String problem(ContainerRecord record, ProjectRecipe.Ports expected) {
+        List<Integer> ports = expected.getTcpList();
         ContainerState state = record.getState();
         if (state.getPid() == 0) {
             return state.getError().isEmpty()
@@ -73,7 +83,54 @@ final class Readiness {
                 .filter(port -> !open.contains(port))
                 .findFirst()
                 .map(port -> "does not listen on port " + port)
+                .or(() -> new TreeMap<>(expected.getHttpPathsMap())
+                        .entrySet().stream()
+                                .flatMap(probe -> request(record, probe.getKey(), probe.getValue()).stream())
+                                .findFirst())
                 .orElse("");
+    }
+
+    /** Returns the paths that a value of the label io.skep.probe names, by the container's ports. */
+    static Map<Integer, String> probes(ContainerRecord record, String label) {
+        Map<Integer, Integer> targets = new TreeMap<>();
+        record.getHostConfig()
+                .getPortBindingsMap()
+                .forEach((port, bindings) -> bindings.getBindingsList().stream()
+                        .filter(binding -> port.matches("[0-9]{1,5}(/tcp)?")
+                                && binding.getHostPort().matches("[0-9]{1,5}"))
+                        .forEach(binding -> targets.put(
+                                Integer.valueOf(binding.getHostPort()), Integer.valueOf(port.replace("/tcp", "")))));
+        return ProbeLabel.pathsByTarget(label, targets);
+    }
+
+    private static Optional<String> request(ContainerRecord record, int port, String path) {
+        String address = record.getHostConfig().getNetworkMode().equals("host")
+                ? "127.0.0.1"
+                : record.getEndpointsMap().values().stream()
+                        .map(EndpointSettings::getIpAddress)
+                        .filter(each -> !each.isEmpty())
+                        .findFirst()
+                        .orElse("");
+        if (address.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            var connection = (HttpURLConnection)
+                    URI.create("http://" + address + ":" + port + path).toURL().openConnection(Proxy.NO_PROXY);
+            try {
+                connection.setInstanceFollowRedirects(false);
+                connection.setConnectTimeout(REQUEST_MILLIS);
+                connection.setReadTimeout(REQUEST_MILLIS);
+                int status = connection.getResponseCode();
+                return status < HttpURLConnection.HTTP_INTERNAL_ERROR
+                        ? Optional.empty()
+                        : Optional.of("responds with " + status + " to " + path + " on port " + port);
+            } finally {
+                connection.disconnect();
+            }
+        } catch (IOException | IllegalArgumentException e) {
+            return Optional.of("does not respond to " + path + " on port " + port + ": " + e.getMessage());
+        }
     }
 
     /** Returns why the containers that ran at the time of a recipe do not answer. */
@@ -89,7 +146,7 @@ final class Readiness {
                 ProjectRecipe.Ports ports = recipe.getListeningMap().get(record.getId());
                 boolean completed = record.getState().getStatus() == ContainerStatus.EXITED
                         && record.getState().getExitCode() == 0;
-                String problem = ports == null || completed ? "" : problem(record, ports.getTcpList());
+                String problem = ports == null || completed ? "" : problem(record, ports);
                 if (!problem.isEmpty()) {
                     silent.add("container " + record.getName() + " " + problem);
                     mayChange |= ContainerStates.isRunning(record.getState());

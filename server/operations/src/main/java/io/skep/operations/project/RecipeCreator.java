@@ -2,6 +2,7 @@ package io.skep.operations.project;
 
 import io.skep.common.EngineException;
 import io.skep.common.Times;
+import io.skep.common.container.ProjectMember;
 import io.skep.common.json.JsonView;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
@@ -69,7 +70,9 @@ final class RecipeCreator {
                 }
                 warnings.add(failure);
             }
-            if (DockerSnapshot.isRunning(container)) {
+            // A command of "docker compose run" must not run twice.
+            if (DockerSnapshot.isRunning(container)
+                    && !DockerSnapshot.label(container, ProjectMember.ONE_OFF).equalsIgnoreCase("true")) {
                 running.add(id);
             }
         }

@@ -13,31 +13,53 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Fetches the data and the images of a recipe. */
 final class RecipeDownloads {
     private final Engine engine;
     private final Restic restic;
-    private final List<ResticSnapshot> snapshots;
+    private @Nullable List<ResticSnapshot> snapshots;
 
-    RecipeDownloads(Engine engine, Restic restic) throws IOException, InterruptedException {
+    RecipeDownloads(Engine engine, Restic restic) {
         this.engine = engine;
         this.restic = restic;
-        this.snapshots = restic.snapshots();
+    }
+
+    private List<ResticSnapshot> snapshots() throws IOException, InterruptedException {
+        if (snapshots == null) {
+            snapshots = restic.snapshots();
+        }
+        return snapshots;
+    }
+
+    /** Starts a download into a new directory. */
+    DownloadBatch batch(Path directory) {
+        return new DownloadBatch(restic, directory);
+    }
+
+    /** Returns the disk space that a restore of some data needs. */
+    long bytes(ProjectRecipe.Data data) throws IOException, InterruptedException {
+        if (data.getPath().isEmpty()) {
+            return bytes(snapshot(data));
+        }
+        return data.getApparentBytes() > data.getBytes() && !restic.restoresHoles()
+                ? data.getApparentBytes()
+                : data.getBytes();
     }
 
     /** Returns the ID of the snapshot that has some data. */
-    String snapshot(ProjectRecipe.Data data) throws IOException {
-        return snapshots.stream()
+    private String snapshot(ProjectRecipe.Data data) throws IOException, InterruptedException {
+        return snapshots().stream()
                 .filter(each -> each.hasId(data.getVerdict().getSnapshot()))
                 .findFirst()
                 .orElseThrow(() -> lost("snapshot " + data.getVerdict().getSnapshot() + " of " + data.getSource()))
                 .id();
     }
 
-    /** Returns the ID of the snapshot that has an image without a registry. */
-    String snapshot(ProjectRecipe.Image image) throws IOException {
-        return AppSnapshots.findImage(snapshots, image.getDigest())
+    /** Returns the ID of the snapshot that has an image. */
+    String snapshot(ProjectRecipe.Image image) throws IOException, InterruptedException {
+        return AppSnapshots.findImage(snapshots(), image.getDigest())
                 .orElseThrow(() -> lost("image " + image.getNames(0)))
                 .id();
     }
@@ -59,7 +81,7 @@ final class RecipeDownloads {
         return engine.images().queries().has(image.getId());
     }
 
-    /** Pulls or loads an image, without giving it a tag. */
+    /** Loads an image, without giving it a tag. A backup of Skep 0.6.0 may name a registry instead. */
     void provide(ProjectRecipe.Image image, Path scratch) throws IOException, InterruptedException {
         if (image.getDigest().isEmpty()) {
             try {

@@ -62,7 +62,9 @@ final class RecipeNeeds {
         for (JsonView container : objects.containers()) {
             Container namesake =
                     engine.containers().find(record -> record.getName().equals(DockerSnapshot.name(container)));
-            if (namesake != null && !ProjectInstaller.belongsTo(recipe.getName(), namesake.record())) {
+            if (namesake != null
+                    && !namesake.id().equals(container.text("Id"))
+                    && !ProjectInstaller.belongsTo(recipe.getName(), namesake.record())) {
                 missing.add("the name " + DockerSnapshot.name(container)
                         + ", which another container has; remove or rename that");
             }

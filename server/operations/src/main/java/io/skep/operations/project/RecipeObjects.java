@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.skep.common.json.JsonView;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
-import io.skep.engine.project.LocalProject;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.CreateNetwork;
@@ -47,13 +46,17 @@ final class RecipeObjects {
     }
 
     /** Adds a project's objects to a recipe. Of another project's container, it needs only the name. */
-    static void describe(Engine engine, DockerJson json, LocalProject project, ProjectRecipe.Builder recipe)
+    static void describe(
+            Engine engine,
+            DockerJson json,
+            List<ContainerRecord> members,
+            List<String> otherVolumes,
+            ProjectRecipe.Builder recipe)
             throws IOException {
         Map<String, Object> containers = new TreeMap<>();
-        Set<String> volumes = new TreeSet<>();
+        Set<String> volumes = new TreeSet<>(otherVolumes);
         Set<String> networks = new TreeSet<>();
-        for (LocalProject.Member member : project.members()) {
-            ContainerRecord record = member.record();
+        for (ContainerRecord record : members) {
             containers.put(record.getId(), json.inspect(record).fields());
             for (String id : joined(record)) {
                 Container other = engine.containers().find(each -> each.getId().equals(id));
@@ -95,10 +98,14 @@ final class RecipeObjects {
     }
 
     /** Returns a project's images, without the places that have them. */
-    static Collection<ProjectRecipe.Image.Builder> images(LocalProject project) {
+    static Collection<ProjectRecipe.Image.Builder> images(List<ContainerRecord> members) {
         Map<String, ProjectRecipe.Image.Builder> images = new TreeMap<>();
-        for (LocalProject.Member member : project.members()) {
-            ContainerRecord record = member.record();
+        for (ContainerRecord record : members) {
+            record.getMountsList().stream()
+                    .filter(mount -> mount.getType().equals("image"))
+                    .forEach(mount -> images.computeIfAbsent(
+                            mount.getSource(),
+                            id -> ProjectRecipe.Image.newBuilder().setId(id).addNames(mount.getName())));
             ProjectRecipe.Image.Builder image = images.computeIfAbsent(
                     record.getImageId(),
                     id -> ProjectRecipe.Image.newBuilder().setId(id).setPlatform(record.getPlatform()));

@@ -13,6 +13,7 @@ import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.Volume;
+import io.skep.operations.inventory.NodeData;
 import io.skep.wire.ProjectActivity;
 import io.skep.wire.ProjectRecipe;
 import java.io.IOException;
@@ -145,20 +146,19 @@ final class RecipeWriter {
                                         .allMatch(RecipeWriter::isIdle)
                                 ? ProjectActivity.PROJECT_STOPPED
                                 : ProjectActivity.PROJECT_UP);
-        RecipeObjects.describe(engine, json, project, recipe);
+        List<ContainerRecord> records =
+                project.members().stream().map(LocalProject.Member::record).toList();
+        RecipeObjects.describe(engine, json, records, List.of(), recipe);
         if (recipe.getObjectsHash().equals(previous.getObjectsHash())) {
             recipe.setObjects(previous.getObjects()).clearNetworks().addAllNetworks(previous.getNetworksList());
         }
-        for (ProjectRecipe.Image.Builder image : RecipeObjects.images(project)) {
+        for (ProjectRecipe.Image.Builder image : RecipeObjects.images(records)) {
             recipe.addImages(image.setDigest(engine.images().spares().versionOf(image.getId())));
         }
         List<String> before = previous.getDataList().stream()
                 .map(ProjectRecipe.Data::getSource)
                 .toList();
-        Set<String> sources = new TreeSet<>();
-        new ProjectSurvey(engine, project, new ProjectSurvey.Purpose(true, "", before), recipe)
-                .run()
-                .forEach(data -> sources.add(data.source()));
+        Set<String> sources = new TreeSet<>(new ProjectSurvey(engine, project, before, recipe).run());
         before.stream()
                 .filter(keeps)
                 .filter(source -> isLeftOver(project, source))
@@ -185,6 +185,6 @@ final class RecipeWriter {
         return exists
                 && project.members().stream()
                         .flatMap(member -> member.record().getMountsList().stream())
-                        .noneMatch(mount -> ProjectSurvey.source(engine, mount).equals(source));
+                        .noneMatch(mount -> NodeData.source(engine, mount).equals(source));
     }
 }

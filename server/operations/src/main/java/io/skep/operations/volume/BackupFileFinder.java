@@ -40,7 +40,7 @@ public final class BackupFileFinder {
 
     private ResticFiles.@Nullable Found lookUp(ResticSnapshot snapshot, String path, Consumer<VolumeEntry> entries)
             throws IOException, InterruptedException {
-        try (ResticFiles files = new ResticFiles(repository, directories, snapshot.id())) {
+        try (ResticFiles files = new ResticFiles(repository, directories, snapshot.reference())) {
             return files.find(path, false, entries);
         } catch (EngineException e) {
             if (e.kind() != EngineException.Kind.NOT_FOUND) {

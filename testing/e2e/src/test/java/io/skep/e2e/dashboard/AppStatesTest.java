@@ -66,6 +66,7 @@ class AppStatesTest {
 
     @BeforeAll
     void start() throws IOException {
+        host.acceptMissingSafeguards();
         host.exec("ip", "address", "add", GLOBAL_ADDRESS + "/64", "dev", "eth0", "nodad")
                 .expect();
         server = new ProcessBuilder(

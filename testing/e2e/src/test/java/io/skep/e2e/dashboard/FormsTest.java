@@ -168,7 +168,8 @@ class FormsTest {
         confirm(browser, "Back up");
         assertThat(manager.skep("backup", "status").expect())
                 .contains("T04:30", "2 daily")
-                .containsPattern("state .* ok");
+                .doesNotContain("failed", "running");
+        assertThat(manager.skep("backup", "ls").expect()).containsPattern("Z +\\w{8} +state");
         browser.awaitText("Set in cluster.yaml");
         audit.check("backup-results");
 

@@ -92,13 +92,13 @@ final class ComposeServerTest {
             String before = server.host.shell(files).expect();
             assertThat(server.host
                             .shell(
-                                    "RESTIC_PASSWORD=password skep backup configure --repository $PWD/repository; skep backup run; skep backup apps || [ $? = 1 ]")
+                                    "RESTIC_PASSWORD=password skep backup configure --repository $PWD/repository; skep backup run; skep backup status")
                             .expect())
-                    // Its registry's mirror runs on this host.
-                    .containsPattern("photos +yes +yes +1 ")
-                    .containsPattern("notes +yes +yes +1 ")
-                    .containsPattern("front +yes ")
-                    .containsPattern("counter +yes ");
+                    .containsPattern("photos +20")
+                    .containsPattern("notes +20")
+                    .containsPattern("front +20")
+                    .containsPattern("counter +20")
+                    .doesNotContain("Missing");
             Map<Integer, String> rows = Map.of(
                     8002,
                     server.app("notes").get("rows"),

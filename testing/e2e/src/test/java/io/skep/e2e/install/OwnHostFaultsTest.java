@@ -109,7 +109,8 @@ final class OwnHostFaultsTest {
                         .expect())
                 .contains("role: witness");
         assertThat(hosts.getLast().dockerAsRoot("pull", "bb:1").expectFailure()).contains("no container engine");
-        type("skep status").expect();
+        type("skep status ack --for=1d no_backup; skep status ack --for=1d no_channel; skep status")
+                .expect();
 
         // The second manager misses an entry, so only the witness can succeed the first.
         hosts.get(1).shell("systemctl stop skepd.socket skepd").expect();

@@ -128,7 +128,9 @@ final class RebootFaultsTest {
         assertThat(onEach("cat " + BOOT_ID)).doesNotContainAnyElementsOf(boots);
         assertThat(onEach("wc -l <boots")).containsOnly("2");
         assertThat(onEach(TINI_VERSION)).containsOnly("2");
-        assertThat(run("skep status")).contains("3/3 ready", "2/2 healthy").doesNotContain("reboot");
+        assertThat(run("skep status ack --for=1d no_backup; skep status ack --for=1d no_channel; skep status"))
+                .contains("3/3 ready", "2/2 healthy")
+                .doesNotContain("reboot");
         assertThat(hosts.getFirst()
                         .dockerAsRoot("node", "ls", "--format", "{{.Availability}}")
                         .lines())

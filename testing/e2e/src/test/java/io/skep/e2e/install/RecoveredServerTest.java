@@ -42,8 +42,8 @@ final class RecoveredServerTest {
                     server.app("counter").get("rows"));
             String repository = "export RESTIC_PASSWORD=password; skep %s --repository %s/repository";
             assertThat(server.type(repository.formatted("backup configure", server.host.directory())
-                            + "; skep backup run; skep backup apps"))
-                    .containsPattern("/notes +yes +yes +1 ")
+                            + "; skep backup run; skep backup status"))
+                    .containsPattern("/notes +20")
                     .contains("paste/compose.yaml, which is not on the host");
             String files = server.host.shell(FILES).expect();
             String containers = server.host.shell(CONTAINERS).expect();
@@ -88,7 +88,9 @@ final class RecoveredServerTest {
             assertThat(fresh.followAsUser("skep proxy ca | sha256sum", _ -> false)
                             .expect())
                     .isEqualTo(authority);
-            assertThat(fresh.followAsUser("skep user ls; skep status; skep cluster plan", _ -> false)
+            assertThat(fresh.followAsUser(
+                                    "skep user ls; skep status ack --for=1d no_channel; skep status; skep cluster plan",
+                                    _ -> false)
                             .expect())
                     .contains("anna")
                     .doesNotContain("srvr1");

@@ -228,10 +228,20 @@ class StoredDataTest {
                     () -> host.docker("ps", "-q", "-f", "status=running")
                             .lines()
                             .size());
-            assertThat(Shell.run(DATA.resolve("describe").toString(), host.socket(), String.valueOf(format))
-                            .lines())
-                    .containsExactlyElementsOf(expected);
+            assertThat(withoutUnsavedApps(
+                            Shell.run(DATA.resolve("describe").toString(), host.socket(), String.valueOf(format))
+                                    .lines()))
+                    .containsExactlyElementsOf(withoutUnsavedApps(expected));
         }
+    }
+
+    /** A later version also lists the host and the plain container, of whose backups nothing is stored. */
+    private static List<String> withoutUnsavedApps(List<String> lines) {
+        return lines.stream()
+                .map(line -> line.replaceAll(
+                        " \"(Name|App)\":\"(host stored1|(project )?stored1/(keeper|\\.host))\"(?! \"(LastSuccess|Result))",
+                        ""))
+                .toList();
     }
 
     /**

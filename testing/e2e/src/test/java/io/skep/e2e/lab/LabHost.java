@@ -198,6 +198,13 @@ public final class LabHost {
         return SkepCli.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", socket()), List.of(arguments));
     }
 
+    /** For a test of other findings, on a cluster whose apps have data. */
+    public void acceptMissingSafeguards() {
+        for (String code : List.of("no_backup", "no_channel")) {
+            skep("status", "ack", "--for=1d", code).expect();
+        }
+    }
+
     /** Runs the docker CLI against the engine of this host. */
     public Shell.Result docker(String... arguments) {
         Shell.Result result = docker(Shell.COMMAND_TIMEOUT, arguments);

@@ -58,6 +58,7 @@ final class OutageLab {
         });
         LabSwarm swarm = new LabSwarm(lab);
         swarm.init(manager);
+        manager.acceptMissingSafeguards();
         swarm.join(victim, "worker");
         swarm.join(bystander, "worker");
         skep("proxy", "up", "--lan-domain=home");

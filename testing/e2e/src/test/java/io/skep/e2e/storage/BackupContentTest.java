@@ -10,6 +10,7 @@ import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
@@ -44,7 +45,7 @@ class BackupContentTest {
         Path wrapper = Files.createDirectory(lab.state().resolve("bin")).resolve("restic");
         Files.writeString(wrapper, """
                 #!/bin/sh
-                case "$*" in *--parent*) [ -e %s ] && RESTIC_REPOSITORY=%s ;; esac
+                case "$*" in *--parent*) [ -e %1$s ] && echo >>%1$s && RESTIC_REPOSITORY=%2$s ;; esac
                 exec /usr/bin/restic "$@"
                 """.formatted(stall, stalled));
         Files.setAttribute(wrapper, "unix:mode", 0755);
@@ -122,14 +123,25 @@ class BackupContentTest {
 
     @Test
     @Order(2)
-    void aStalledRepositoryEndsThePause() throws IOException {
+    void noAppWaitsForAStalledRepository() throws IOException {
         Files.createFile(stall);
         var run = CompletableFuture.supplyAsync(() -> host.skep("backup", "run", "shop_data"));
 
-        Await.untilPrints(() -> host.skep("status"), "is paused for a backup");
-        // It waits for the end of the pause.
-        inTask("true");
-        assertThat(run.join().expectFailure()).contains("made no progress for 40 s");
+        Await.until(
+                "the second pass has begun",
+                Duration.ofMinutes(2),
+                () -> stall.toFile().length() > 0,
+                run::toString);
+        assertThat(host.docker("ps", "--format={{.State}}").expect()).isEqualTo("running");
+        host.skep("backup", "cancel").expect();
+        assertThat(run.join().expectFailure()).contains("cancelled");
+
+        host.skep("service", "update", "--label-add", "io.skep.backup=stop", "shop_db")
+                .expect();
+        assertThat(host.skep("backup", "run", "shop_data").expectFailure()).contains("made no progress for 40 s");
+        Await.untilPrintsOnly(() -> host.docker("ps", "--format={{.State}}"), "running");
+        host.skep("service", "update", "--label-rm", "io.skep.backup", "shop_db")
+                .expect();
         Files.delete(stall);
     }
 
@@ -163,7 +175,7 @@ class BackupContentTest {
                         "--password-file=" + password,
                         "--advertise-addr=" + host.address(),
                         "--wait-for-workers=0"))
-                .contains("is suspect: it is empty; for the last sound backup, use --at", "any dump in it is older");
+                .contains("this is not the newest backup", "which is empty");
         assertThat(host.skep("status").out()).contains("skep backup accept shop_data");
         assertThat(host.skep("backup", "ls").expect()).contains("(suspect: it is empty", "(kept:", "(rejected:");
 

@@ -52,18 +52,24 @@ class BackupRestoreTest {
     private final Path repository = lab.state().resolve("repository");
     private final Path bound = lab.state().resolve("srv/notes");
 
-    /** While this file exists, the worker's restic waits before the final pass. */
+    /** While this file exists, the worker's runtime takes two seconds for a pause. */
+    private final Path slowPause = lab.state().resolve("slow-pause");
+
+    /** While this file exists, it hangs instead of unpausing. */
     private final Path gate = lab.state().resolve("gate");
 
     @BeforeAll
     void form() throws IOException {
         first.startWithContainers("--state-backup-interval", "1", "--metrics-addr", first.address() + ":9323");
-        Path wrapper = Files.createDirectory(lab.state().resolve("bin")).resolve("restic");
+        Path wrapper = Files.createDirectory(lab.state().resolve("bin")).resolve("crun");
         Files.writeString(wrapper, """
                 #!/bin/sh
-                case "$*" in *--parent*) while [ -e %s ]; do sleep 0.1; done ;; esac
-                exec /usr/bin/restic "$@"
-                """.formatted(gate));
+                case "$*" in
+                  *" pause "*) [ ! -e %1$s ] || sleep 2 ;;
+                  *" resume "*) [ ! -e %2$s ] || { while [ -e %2$s ]; do sleep 0.1; done; exit 1; } ;;
+                esac
+                exec /usr/bin/crun "$@"
+                """.formatted(slowPause, gate));
         Files.setAttribute(wrapper, "unix:mode", 0755);
         worker.startWithContainers(List.of("env", "PATH=" + wrapper.getParent() + ":" + System.getenv("PATH")));
         second.startWithContainers();
@@ -107,7 +113,10 @@ class BackupRestoreTest {
         first.skep("registry", "up").expect();
         first.docker("tag", "bb:1", IMAGE).expect();
         database.create(
-                first, "src=shop_data,volume-label=io.skep.volume=pinned", "--constraint=node.labels.database!=no");
+                first,
+                "src=shop_data,volume-label=io.skep.volume=pinned",
+                "--constraint=node.labels.database!=no",
+                "--label=io.skep.backup.elsewhere=/acknowledged");
         first.awaitPage("8080/token", "s3cr3t-value");
         database.awaitWrite(first);
         first.docker("push", IMAGE).expect();
@@ -183,7 +192,7 @@ class BackupRestoreTest {
                         .lines())
                 .startsWith("ok")
                 .containsAll(acknowledged);
-        assertThat(restic("snapshots")).doesNotContain("partial");
+        assertThat(restic("snapshots", "--tag=volume=shop_data")).doesNotContain("partial");
         assertThat(Files.readString(first.log())
                         + Files.readString(worker.log())
                         + first.api()
@@ -214,18 +223,20 @@ class BackupRestoreTest {
     @Order(3)
     void aPauseEndsAtTheLimitAndAfterACrash() throws IOException {
         label("io.skep.backup=pause");
-        Files.createFile(gate);
+        Files.createFile(slowPause);
         post("/skep/backup", "{\"MaxDowntimeSeconds\": 1}");
         assertThat(backUp()).contains("exceeded the downtime limit of 1 s");
         assertThat(databaseState()).isEqualTo("running");
 
+        Files.delete(slowPause);
+        Files.createFile(gate);
         post("/skep/backup", "{\"MaxDowntimeSeconds\": 600}");
         var run = CompletableFuture.supplyAsync(this::backUp);
         Await.untilEquals("the database is paused", LabSwarm.SOON, "paused", this::databaseState);
         worker.kill();
         assertThat(run.join()).contains("is down");
-        worker.restart();
         Files.delete(gate);
+        worker.restart();
 
         database.assertNothingLost(first);
         assertThat(Files.readString(worker.log())).contains("unpausing a container after an interrupted backup");
@@ -324,8 +335,11 @@ class BackupRestoreTest {
         swarm.awaitRunning(second, "notes", 1);
         inNotes(worker, "echo a >/bind/note; echo b >/image/note").expect();
         assertThat(second.skep("backup", "status").out())
-                .containsPattern("/image +image volume +unprotected")
-                .contains("--label-add", "io.skep.backup.mounts=/bind");
+                .contains(
+                        "/image of service notes (image volume) is unprotected",
+                        "approved",
+                        "--label-add",
+                        "io.skep.backup.mounts=/bind");
 
         second.docker("service", "update", "--detach", "--label-add=io.skep.backup.mounts=/bind,/image", "notes")
                 .expect();

@@ -42,6 +42,7 @@ class DataIdentityTest {
             host.load(image);
         });
         swarm.init(manager);
+        manager.acceptMissingSafeguards();
         swarm.join(worker, "worker");
         String path = disk + "/notes";
         worker.exec("mkdir", path).expect();
@@ -106,6 +107,7 @@ class DataIdentityTest {
         manager.startWithContainers();
         manager.load(lab.image());
         swarm.init(manager);
+        manager.acceptMissingSafeguards();
         Path shop = write("shop", "data");
         deployByDocker(shop, "shop").expect();
         inTask(manager, "shop_app", "echo order >/data/rows");

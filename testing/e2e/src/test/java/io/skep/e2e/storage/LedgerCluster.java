@@ -47,6 +47,7 @@ final class LedgerCluster {
                     "NO_FAKE_STAT=1"));
             if (i == 1) {
                 cluster.swarm.init(host, "--availability", managers == 1 ? "drain" : "active");
+                host.acceptMissingSafeguards();
             } else {
                 cluster.swarm.join(host, i <= managers ? "manager" : "worker");
             }

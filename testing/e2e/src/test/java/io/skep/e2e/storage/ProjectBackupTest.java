@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
+import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.junit.jupiter.api.AfterEach;
@@ -45,24 +46,27 @@ class ProjectBackupTest {
         shop.sh(lost, "cd apps/shop; compose up -d; skep backup configure --repository $RESTIC_REPOSITORY");
         ShopServer.page(lost, "hush-4711");
         Await.untilPrints(() -> lost.skep("app", "ls"), "shop");
-        assertThat(shop.sh(lost, "skep backup run; skep backup apps || true"))
-                .contains("its node is not approved")
-                .doesNotContain("project ");
+        assertThat(shop.attempt(lost, "skep backup status").out()).containsPattern("/shop +never .* everything");
 
         String files = shop.sh(lost, ShopServer.DESCRIBE);
         String containers = shop.sh(lost, CONTAINERS);
         int before = shop.uploads(lost);
         // The tag moves on, and the containers keep their image.
-        assertThat(shop.sh(
-                        lost,
-                        "docker build --quiet --tag sql:1 - <<<$'FROM sql:1\\nENV NEWER=1'; skep app policy "
-                                + lost.name() + " approved; skep backup run; skep backup check; skep backup apps"))
-                .containsPattern("/shop +yes +yes +2 +" + shop.project)
-                .doesNotContain("lacks");
+        assertThat(
+                        shop.sh(
+                                lost,
+                                "docker build --quiet --tag sql:1 - <<<$'FROM sql:1\\nENV NEWER=1'; skep backup run; skep backup check; skep backup status"))
+                .containsPattern("/shop +20.* the changes since then\n")
+                .doesNotContain("Missing", "Left out", "moments");
         int after = shop.uploads(lost);
-        assertThat(shop.sh(lost, "restic --no-cache dump --tag project=" + lost.name() + "/shop latest recipe.age"))
-                .startsWith("age-encryption.org")
-                .doesNotContain("hush");
+        assertThat(shop.sh(lost, "restic --no-cache dump --tag recipes latest recipes.age | head -c 18"))
+                .isEqualTo("age-encryption.org");
+        assertThat(
+                        shop.sh(
+                                lost,
+                                "for id in $(restic --no-cache list snapshots); do restic --no-cache dump $id / | grep -ac hush-4711 || true; done | sort -u"))
+                .as("what the nodes' key opens")
+                .isEqualTo("0");
         assertThat(shop.sh(lost, "skep backup sheet"))
                 .contains("skep recover --repository")
                 .doesNotContain("Password:   password");
@@ -103,13 +107,13 @@ class ProjectBackupTest {
         assertThat(shop.sh(fresh, recover + "; cd apps/shop; compose up -d"))
                 .doesNotContain("Restored project", "Recreate");
         assertThat(shop.sh(fresh, CONTAINERS)).isEqualTo(containers);
-        assertThat(shop.sh(fresh, "skep backup run; skep status"))
+        assertThat(shop.sh(fresh, "skep backup run; skep status ack no_channel; skep status"))
                 .contains("project " + fresh.name() + "/shop: snapshot")
                 .doesNotContain(lost.name());
     }
 
     @Test
-    void recoversOneAppFirstAndPullsTheVersionThatWroteItsData() throws Exception {
+    void recoversOneAppFirstWithTheVersionThatWroteItsData() throws Exception {
         // The first host creates the network on which the registry listens.
         shop.lab.add(1);
         try (LabRegistry registry = new LabRegistry(shop.lab)) {
@@ -123,9 +127,9 @@ class ProjectBackupTest {
                     mkdir -p apps/library
                     run --name first --volume /data
                     run --name second --volume second:/data --volume $PWD/apps/library:/library --label io.skep.backup.elsewhere=/library
-                    skep app policy %2$s approved; skep backup configure --repository $RESTIC_REPOSITORY""".formatted(image, lost.name()));
+                    skep backup configure --repository $RESTIC_REPOSITORY""".formatted(image));
             Await.untilPrints(() -> lost.skep("app", "ls"), "first", "second");
-            assertThat(shop.sh(lost, "skep backup run; skep backup apps")).containsPattern("/first +yes +yes +0 ");
+            shop.sh(lost, "skep backup run");
             String describe = "docker inspect --format '{{.Image}}' first; docker exec first head -1 /data/starts";
             String before = shop.sh(lost, describe);
             shop.sh(
@@ -148,6 +152,54 @@ class ProjectBackupTest {
     }
 
     @Test
+    void aRestoreTakesTheLastSoundBackupAndHarmsNothingElse() throws IOException {
+        LabHost host = shop.startEmpty();
+        host.load(shop.lab.image());
+        shop.sh(host, """
+        mkdir -p apps/{a/data/{sync,cache},b,shared}; cd apps; seq 100000 >a/data/rows
+        project() { echo "services: {app: {image: 'bb:1', command: sleep 1d, stop_signal: SIGKILL, volumes: [$2], labels: [$3]}}" >$1/compose.yaml; (cd $1; compose up -d); }
+        project a './data:/data, ../shared:/shared' io.skep.backup.disposable=/dtaa
+        project b '../a/data/sync:/sync, ../shared:/shared'""");
+        Await.untilContains(() -> host.skep("status").out(), "nothing backs it up", "nobody is notified");
+        assertThat(shop.sh(host, """
+        skep backup configure --repository $RESTIC_REPOSITORY; skep backup exclude $PWD/apps/a/data/cache
+        echo old | tee apps/{shared,a/data/sync,a/data/cache}/file >/dev/null
+        skep backup run; skep backup status; restic --no-cache find file"""))
+                .contains("lists /dtaa, which matches nothing", "data/cache: you have excluded it", "data/sync/file")
+                .doesNotContain("cache/file");
+        String idle = "restic --no-cache snapshots --json --tag data=" + host.name() + "/b";
+        String snapshots = shop.sh(host, idle);
+
+        shop.sh(host, "echo 1 >apps/a/data/rows; skep backup run");
+        assertThat(shop.sh(host, idle)).as("an idle app needs no new snapshot").isEqualTo(snapshots);
+        String started = "docker inspect --format '{{.State.StartedAt}}' b-app-1";
+        String before = shop.sh(host, started);
+        assertThat(shop.sh(
+                        host, "echo new | tee apps/{shared,a/data/sync,a/data/cache}/file; skep app restore a --yes"))
+                .contains("this is not the newest backup", "apps/shared stays as it is, because b can write it too");
+        assertThat(
+                        shop.sh(
+                                host,
+                                "cd apps; wc -l <a/data/rows; cat {shared,a/data/sync,a/data/cache}/file a/data.replaced-*/rows"))
+                .isEqualTo("100000\nnew\nnew\nnew\n1");
+        assertThat(shop.sh(host, started)).isEqualTo(before);
+
+        Shell.Result lacking = shop.attempt(host, "rm -r apps/a/data/sync; skep backup run");
+        assertThat(lacking.status()).isEqualTo(1);
+        assertThat(lacking.out()).contains("/b: the rest is saved, but not", "data/sync");
+        assertThat(host.skep("status").out()).contains("the backup of project " + host.name() + "/b lacks");
+
+        String other = "skep backup configure --repository $PWD/other </dev/null";
+        assertThat(shop.attempt(host, other).out()).contains("the repository was not changed");
+        assertThat(
+                        shop.sh(
+                                host,
+                                other
+                                        + " --yes; skep backup configure --repository $RESTIC_REPOSITORY; skep app restore b --dry-run"))
+                .contains("lacks data that the one before had");
+    }
+
+    @Test
     void followsLabelsRestoresPartsAndProvesItself() throws IOException {
         LabHost host = shop.startEmpty();
         host.load(shop.lab.image());
@@ -158,13 +210,11 @@ class ProjectBackupTest {
                 compose run --rm --no-deps web sh -c 'printf first >/data/index.html; touch /data/key'
                 compose up -d""");
         Await.untilPrints(() -> host.skep("app", "ls"), "notes");
-        assertThat(
-                        shop.sh(
-                                host,
-                                "skep app policy " + host.name()
-                                        + " approved; skep backup configure --repository $RESTIC_REPOSITORY; skep backup run; skep backup apps"))
-                .containsPattern("/notes +yes +yes")
-                .contains("lacks /library of web: another tool backs it up");
+        assertThat(shop.sh(
+                        host,
+                        "skep backup configure --repository $RESTIC_REPOSITORY; skep backup run; skep backup status"))
+                .containsPattern("/notes +[0-9.]+ ?.i?B +volume notes_data")
+                .containsPattern("Left out of .*/notes: .*/library \\(/library of web\\): another tool backs it up");
         assertThat(shop.sh(host, "skep volume files notes_data --at latest; restic --no-cache find junk film"))
                 .contains("dump.sql")
                 .doesNotContain("junk", "film");

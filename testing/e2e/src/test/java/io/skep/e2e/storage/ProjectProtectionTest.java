@@ -125,7 +125,8 @@ final class ProjectProtectionTest {
         assertThat(sh(standby, "skep recover --yes --node-is-off" + repository))
                 .containsPattern("notes +all of it +backup");
         assertHas(standby, "first");
-        sh(standby, "skep app policy " + standby.name() + " approved; skep backup run");
+        assertThat(sh(standby, "skep app policy " + standby.name() + " approved; skep backup run 2>&1"))
+                .contains("so its last backup stays");
         assertThat(refusal(home, "skep backup run")).contains("another node took over from this manager");
 
         home.reconnect();

@@ -60,6 +60,7 @@ class ProtectCommandsTest {
             host.load(image);
         });
         swarm.init(manager);
+        manager.acceptMissingSafeguards();
         swarm.join(home, "worker");
         swarm.assertAllReady(manager);
         Path file = Files.writeString(

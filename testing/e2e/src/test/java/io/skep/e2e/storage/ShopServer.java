@@ -126,26 +126,29 @@ final class ShopServer implements AutoCloseable {
 
     /** Runs a script as the owner, who has Docker Compose as {@code compose}. Its errors are a part of its output. */
     Shell.Result attempt(LabHost host, String script) {
-        Path compose =
-                Path.of(System.getProperty("skep.newer.docker"), "usr/libexec/docker/cli-plugins/docker-compose");
         return Shell.run(
                 Duration.ofMinutes(10),
                 Map.of(),
-                List.of(
-                        "nsenter",
-                        "--net=/run/netns/" + host.name(),
-                        "env",
-                        "-C",
-                        lab.state().toString(),
-                        "PATH=" + System.getProperty("skep.home") + "/bin:" + System.getenv("PATH"),
-                        "DOCKER_HOST=" + host.socket(),
-                        "DOCKER_CONFIG=" + lab.state().resolve("docker"),
-                        "DOCKER_BUILDKIT=0",
-                        "RESTIC_REPOSITORY=" + lab.state().resolve("repository"),
-                        "RESTIC_PASSWORD=password",
-                        "bash",
-                        "-ec",
-                        "exec 2>&1; compose() { " + compose + " \"$@\"; }; " + script));
+                Stream.concat(Stream.of("nsenter", "--net=/run/netns/" + host.name()), asOwner(host, script).stream())
+                        .toList());
+    }
+
+    List<String> asOwner(LabHost host, String script) {
+        Path compose =
+                Path.of(System.getProperty("skep.newer.docker"), "usr/libexec/docker/cli-plugins/docker-compose");
+        return List.of(
+                "env",
+                "-C",
+                lab.state().toString(),
+                "PATH=" + System.getProperty("skep.home") + "/bin:" + System.getenv("PATH"),
+                "DOCKER_HOST=" + host.socket(),
+                "DOCKER_CONFIG=" + lab.state().resolve("docker"),
+                "DOCKER_BUILDKIT=0",
+                "RESTIC_REPOSITORY=" + lab.state().resolve("repository"),
+                "RESTIC_PASSWORD=password",
+                "bash",
+                "-ec",
+                "exec 2>&1; compose() { " + compose + " \"$@\"; }; " + script);
     }
 
     @Override

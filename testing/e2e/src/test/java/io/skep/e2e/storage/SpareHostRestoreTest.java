@@ -146,13 +146,14 @@ class SpareHostRestoreTest {
         assertThat(spare.skep("backup", "configure", "--every=1h").expectFailure())
                 .contains("is a rehearsal");
         Path other = lab.state().resolve("other");
-        assertThat(spare.skep("backup", "configure", "--repository=" + other, "--password-file=" + password)
+        assertThat(spare.skep("backup", "configure", "--yes", "--repository=" + other, "--password-file=" + password)
                         .expectFailure())
                 .contains("a rehearsal only reads the repository");
         assertThat(other).doesNotExist();
         assertThat(restore(spare, "--rehearsal").expect()).contains("only what is missing is restored");
         assertThat(repositoryTree()).isEqualTo(tree);
         assertThat(heartbeatSenders).isNotEmpty().doesNotContain(spare.address());
+        real.acceptMissingSafeguards();
         real.skep("status").expect();
     }
 

@@ -93,6 +93,7 @@ class StandbyChecksTest {
             host.startWithContainers("--insecure-registry", lab.net() + ".0/24");
         });
         swarm.init(manager);
+        manager.acceptMissingSafeguards();
         swarm.join(owner, "worker");
         swarm.join(standby, "worker");
         manager.docker("node", "update", "--availability=drain", manager.name()).expect();

@@ -26,20 +26,20 @@ class WholeAppRestoreTest {
         String files = shop.sh(lost, ShopServer.DESCRIBE);
 
         shop.sh(lost, "skep backup configure --repository $RESTIC_REPOSITORY");
-        assertThat(lost.skep("backup", "apps").status()).isEqualTo(1);
+        assertThat(lost.skep("backup", "status").out()).containsPattern("shop +never .* everything");
         int before = shop.uploads(lost);
-        assertThat(shop.sh(lost, "skep backup run; skep backup check; skep backup apps"))
-                .containsPattern("shop +yes +yes +2 +" + shop.project + " +never")
-                .doesNotContain("lacks");
+        assertThat(shop.sh(lost, "skep backup run; skep backup check; skep backup status"))
+                .containsPattern("shop +20.* never +the changes since then")
+                .doesNotContain("Missing", "several moments");
         int after = shop.uploads(lost);
         assertThat(shop.sh(lost, "restic --no-cache dump --tag app-files=shop latest files.age"))
                 .startsWith("age-encryption.org")
                 .doesNotContain("hush");
 
         String running = lost.docker("ps", "--quiet").expect();
-        assertThat(shop.sh(lost, "skep backup drill shop; skep backup apps"))
+        assertThat(shop.sh(lost, "skep backup drill shop; skep backup status"))
                 .contains("shop started from its backup")
-                .doesNotContain("never");
+                .doesNotContainPattern("shop .* never");
         assertThat(lost.docker("ps", "--quiet").expect()).isEqualTo(running);
 
         shop.sh(
@@ -62,8 +62,7 @@ class WholeAppRestoreTest {
         assertThat(shop.sh(fresh, restore)).doesNotContain("Restored", "WARNING");
         shop.sh(fresh, "cd apps/shop; skep compose up -d");
         assertThat(fresh.docker("ps", "--quiet").expect()).isEqualTo(containers);
-        assertThat(shop.sh(fresh, "skep backup run shop_pg; skep backup apps"))
-                .containsPattern("shop +yes +no")
-                .contains("was backed up alone");
+        assertThat(shop.sh(fresh, "skep backup run shop_pg; skep backup status"))
+                .contains("shop has several moments", "was backed up alone");
     }
 }

@@ -64,8 +64,9 @@ final class HomeClusterFaultsTest {
                 deploysAPushWithAnEncryptedFile();
                 reportsABadCommit(messages);
                 assertThat(onCluster("skep backup run; skep backup status"))
-                        .containsPattern("db_postgres .* backed up")
-                        .containsPattern("files_webdav .* backed up");
+                        .containsPattern("db +20")
+                        .containsPattern("files +20")
+                        .doesNotContain("Missing", "unprotected");
                 assertThat(run("skep cluster plan --package " + packages)).containsIgnoringCase("no changes");
                 Await.until(
                         "nothing needs attention",

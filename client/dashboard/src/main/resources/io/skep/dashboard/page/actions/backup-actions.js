@@ -2,8 +2,9 @@
 
 import { post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { formatDuration } from '../lib/format.js';
+import { capitalize, formatDuration } from '../lib/format.js';
 import { ADMIN_ONLY } from '../state/permissions.js';
+import { commandAction } from '../ui/command-action.js';
 import { code, notice } from '../ui/components.js';
 import { sectionNotice } from '../ui/declared-notice.js';
 import { invalidNumber, numberField, shownValues, skepCommand } from './forms.js';
@@ -59,7 +60,7 @@ function repositoryForm(current) {
     validate: ({ Location, Password, repeated }) =>
       (!Location && 'Enter a repository.') || (!Password && 'Enter its password.') || (Password !== repeated && 'Enter the same password twice.'),
     preview: ({ Location }) => [
-      h('p', {}, 'Backs up the volumes and the cluster state to ', code(Location), '. A missing repository is created.'),
+      h('p', {}, 'Backs up all apps, their hosts and the cluster state to ', code(Location), '. A missing repository is created.'),
       current && current !== Location && h('p', {}, 'Earlier backups stay in ', code(current), ', and are no longer offered for a restore.'),
       notice('warning', 'Keep the password outside the cluster: nothing can be restored without it.'),
       sectionNotice('backup'),
@@ -130,6 +131,22 @@ const turnOff = (location) => ({
   run: () => post('skep/backup', { Disable: true }).then(() => 'Backups are off.'),
 });
 
+/**
+ * @param {'include' | 'exclude'} verb
+ * @param {{ Source: string, Node: string }} data
+ */
+export const decideOn = (verb, { Source, Node }) =>
+  commandAction({ label: capitalize(verb), subject: Source, permission: ADMIN_ONLY, commands: () => [['backup', verb, Source, '--node', Node]] });
+
+const excludePath = () => commandAction({
+  label: 'Exclude a path',
+  subject: 'from the backups',
+  permission: ADMIN_ONLY,
+  fields: [{ name: 'path', label: 'Host path, or VOLUME/PATH', value: '' }],
+  validate: ({ path }) => !path && 'Enter a path, such as /srv/photos/thumbnails.',
+  commands: ({ path }) => [['backup', 'exclude', path]],
+});
+
 /** @param {Api.BackupStatus} status */
 export const backupActions = (status) =>
-  (status.Location ? [backUp('everything', []), scheduleForm(status), repositoryForm(status.Location), turnOff(status.Location)] : [repositoryForm('')]);
+  (status.Location ? [backUp('everything', []), excludePath(), scheduleForm(status), repositoryForm(status.Location), turnOff(status.Location)] : [repositoryForm('')]);

@@ -140,12 +140,9 @@ export function stackDataActions(app) {
   const target = { name: app.name, operand: app.name, key: app.key };
   const names = new Set(app.services.map(({ Spec }) => Spec.Name));
   const volumes = (volumeList().data?.Volumes ?? []).filter(({ Kind, Services }) => Kind !== 'local' && Services.some((name) => names.has(name)));
-  const status = backupStatus().data;
-  // Labels exclude some volumes from backups.
-  const backedUp = volumes.map(({ Name }) => Name).filter((name) => !status?.Location || status.Steps.some(({ Name }) => Name === `volume ${name}`));
   const isStack = app.isStack && names.size > 0;
   return [
-    backedUp.length > 0 && backUp(app.name, backedUp),
+    names.size > 0 && backUp(app.name, [app.name]),
     volumes.length > 0 && restoreStack(target, volumes),
     isStack && protect(target),
     isStack && volumes.some(({ Replication }) => Replication?.Method === 'periodic') && failOver(target),
@@ -171,10 +168,11 @@ export function projectDataActions(project) {
   const recipe = recipeOf(project);
   const isProtected = recipe?.Node === project.Node;
   const isAway = isProtected && poll(`skep/volumes/${encodeURIComponent(recipe.Name)}/replication`).data?.Periodic?.Home;
-  const approved = project.Policy === 'approved';
+  // A manager needs no approval.
+  const approved = project.Policy === 'approved' || backupStatus().data?.Steps.some(({ Name }) => Name === `project ${qualifiedName(project)}`);
   return [
     approved ? backUp(project.Reference, [project.Name]) : approveNode(project),
-    approved && commandAction({
+    Boolean(approved) && commandAction({
       ...forAdmin(target, 'Restore'),
       destructive: true,
       unavailable: noRepository(),

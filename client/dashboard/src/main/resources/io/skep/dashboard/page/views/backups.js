@@ -1,14 +1,15 @@
-// The backup settings, and the latest result of each step.
+// What each app would lose with its machine, the backup settings, and the latest result of each step.
 
-import { backupActions, retentionText, scheduleText } from '../actions/backup-actions.js';
+import { backupActions, decideOn, retentionText, scheduleText } from '../actions/backup-actions.js';
 import { noticeLines } from '../actions/forms.js';
 import { h } from '../lib/dom.js';
-import { capitalize } from '../lib/format.js';
+import { capitalize, formatBytes } from '../lib/format.js';
 import { ADMIN_ONLY, denialReason } from '../state/permissions.js';
 import { backupStatus } from '../state/volumes.js';
-import { actionBar } from '../ui/action-dialog.js';
+import { actionBar, actionButtons } from '../ui/action-dialog.js';
 import { badge, card, code, empty, pageHeader, properties, quiet, relativeTime, whenLoaded } from '../ui/components.js';
 import { declaredMark } from '../ui/declared-notice.js';
+import { messageText } from '../ui/messages.js';
 import { table } from '../ui/table.js';
 
 /**
@@ -26,9 +27,46 @@ function stepStatus({ Running, Error, Overdue, Suspicion, LastSuccess }) {
   return LastSuccess ? { label: 'ok', tone: 'ok' } : { label: 'waiting', tone: 'neutral' };
 }
 
+/** @typedef {Api.Item<NonNullable<Api.BackupStatus['Apps']>>} App */
+
+/** @param {App} app */
+const loss = ({ LastBackup, Missing }) =>
+  (LastBackup ? ['The changes since then', Missing.map((part) => h('small', {}, 'Missing: ', messageText(part)))] : 'Everything');
+
+/** @param {App} app */
+const lastDrill = ({ Drill }) => [relativeTime(Drill?.LastPassed) ?? quiet('never'), Drill?.Reason && h('small', {}, capitalize(Drill.Reason))];
+
+/** @param {App[]} apps */
+const appTables = (apps) => [
+  card('Apps', table({
+    label: 'Backups of the apps',
+    rows: apps,
+    key: (app) => app.App,
+    whenEmpty: 'There are no apps.',
+    columns: [
+      { title: 'App', cell: (app) => app.App },
+      { title: 'Last backup', cell: (app) => relativeTime(app.LastBackup) ?? quiet('never') },
+      { title: 'A loss now would cost', cell: loss },
+      { title: 'Last drill', cell: lastDrill },
+    ],
+  })),
+  card('Data', table({
+    label: 'Volumes and host paths',
+    rows: apps.flatMap(({ App, Choices }) => Choices.map((choice) => ({ App, ...choice }))),
+    key: ({ App, Node, Source }) => `${App} ${Node} ${Source}`,
+    whenEmpty: 'The first run lists the data.',
+    columns: [
+      { title: 'Data', cell: (data) => [code(data.Source), h('small', {}, data.App)] },
+      { title: 'Saved', style: 'number', cell: (data) => (data.Saved ? (data.Bytes > 0 && formatBytes(data.Bytes)) || 'yes' : quiet('no')) },
+      { title: 'Actions', style: 'buttons', cell: (data) => actionButtons([decideOn(data.Saved ? 'exclude' : 'include', data)]) },
+    ],
+  })),
+];
+
 /** @param {Api.BackupStatus} status */
 const details = (status) => [
   noticeLines('warning', status.Warnings),
+  appTables(status.Apps ?? []),
   card('Settings', properties([
     ['Repository', [code(status.Location), declaredMark('backup', 'repository')]],
     ['Schedule', [scheduleText(status.IntervalSeconds), declaredMark('backup', 'every', 'start')]],

@@ -30,7 +30,7 @@ export function projectDataTab(project) {
   const status = backupStatus().data;
   const step = status?.Steps.find(({ Name }) => Name === `project ${qualifiedName(project)}`);
   const saved = status?.Apps?.find(({ App }) => App === project.Reference || App === qualifiedName(project));
-  const never = project.Policy === 'approved' ? 'never' : `Backups need an approval of the projects of ${project.Node}.`;
+  const never = step || project.Policy === 'approved' ? 'never' : `Backups need an approval of the projects of ${project.Node}.`;
   return card({ title: 'Protection', aside: actionBar(projectDataActions(project)) }, status && properties([
     ['Standby', standby(project)],
     ['Last backup', [relativeTime(step?.LastSuccess) ?? quiet(never), step?.Error && messageText(step.Error)]],

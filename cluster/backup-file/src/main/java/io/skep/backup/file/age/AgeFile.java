@@ -1,8 +1,12 @@
 package io.skep.backup.file.age;
 
 import com.google.protobuf.ByteString;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -117,43 +121,67 @@ public final class AgeFile {
      * @throws IOException if the file is truncated or was changed
      */
     public byte @Nullable [] decrypt(List<? extends AgeIdentity> identities) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream(file.length);
+        return decrypt(identities, InputStream.nullInputStream(), out) ? out.toByteArray() : null;
+    }
+
+    /** Decrypts a stream of any length. After a failure, what was written must be discarded. */
+    public static void decrypt(InputStream in, AgeIdentity identity, OutputStream out) throws IOException {
+        if (!new AgeFile(in.readNBytes(HEADER_BYTES_MAX)).decrypt(List.of(identity), in, out)) {
+            throw new IOException("the file was encrypted with another key");
+        }
+    }
+
+    private boolean decrypt(List<? extends AgeIdentity> identities, InputStream rest, OutputStream out)
+            throws IOException {
         for (AgeIdentity identity : identities) {
             for (AgeStanza stanza : stanzas) {
                 byte[] fileKey = identity.unwrap(stanza);
                 if (fileKey != null) {
-                    return decryptPayload(fileKey);
+                    decryptPayload(
+                            fileKey,
+                            new SequenceInputStream(
+                                    new ByteArrayInputStream(file, payloadStart, file.length - payloadStart), rest),
+                            out);
+                    return true;
                 }
             }
         }
-        return null;
+        return false;
     }
 
-    private byte[] decryptPayload(byte[] fileKey) throws IOException {
+    private void decryptPayload(byte[] fileKey, InputStream in, OutputStream out) throws IOException {
         if (fileKey.length != FILE_KEY_BYTES
                 || !MessageDigest.isEqual(mac, headerMac(fileKey, Arrays.copyOf(file, authenticatedBytes)))) {
             throw AgeStanza.damaged();
         }
-        int start = payloadStart + SALT_BYTES;
-        if (file.length < start + AgePrimitives.TAG_BYTES) {
-            throw truncated();
-        }
-        byte[] key = AgePrimitives.derive(fileKey, Arrays.copyOfRange(file, payloadStart, start), "payload");
-        ByteArrayOutputStream out = new ByteArrayOutputStream(file.length - start);
-        for (long chunk = 0; start < file.length; chunk++) {
-            int end = Math.min(file.length, start + CHUNK_BYTES + AgePrimitives.TAG_BYTES);
-            byte[] plaintext =
-                    AgePrimitives.open(key, nonce(chunk, end == file.length), Arrays.copyOfRange(file, start, end));
+        byte[] key = AgePrimitives.derive(fileKey, in.readNBytes(SALT_BYTES), "payload");
+        byte[] next = in.readNBytes(CHUNK_BYTES + AgePrimitives.TAG_BYTES);
+        long chunk = 0;
+        do {
+            byte[] sealed = next;
+            next = in.readNBytes(CHUNK_BYTES + AgePrimitives.TAG_BYTES);
+            byte[] plaintext = sealed.length < AgePrimitives.TAG_BYTES
+                    ? null
+                    : AgePrimitives.open(key, nonce(chunk, next.length == 0), sealed);
             if (plaintext == null || (plaintext.length == 0 && chunk > 0)) {
                 throw truncated();
             }
-            out.writeBytes(plaintext);
-            start = end;
-        }
-        return out.toByteArray();
+            out.write(plaintext);
+            chunk++;
+        } while (next.length > 0);
     }
 
     /** Returns a file that each of the recipients can decrypt. */
     public static byte[] encrypt(byte[] plaintext, List<? extends AgeRecipient> recipients) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        encrypt(new ByteArrayInputStream(plaintext), recipients, out);
+        return out.toByteArray();
+    }
+
+    /** The same for a stream of any length. */
+    public static void encrypt(InputStream in, List<? extends AgeRecipient> recipients, OutputStream out)
+            throws IOException {
         byte[] fileKey = AgePrimitives.random(FILE_KEY_BYTES);
         StringBuilder header = new StringBuilder(VERSION).append('\n');
         for (AgeRecipient recipient : recipients) {
@@ -167,20 +195,19 @@ public final class AgeFile {
         if (authenticated.length > HEADER_BYTES_MAX - COLUMNS) {
             throw new IOException("too many recipients: the age header exceeds 64 KiB");
         }
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.writeBytes(authenticated);
-        out.writeBytes(
+        out.write(authenticated);
+        out.write(
                 (" " + AgeStanza.encode(headerMac(fileKey, authenticated)) + "\n").getBytes(StandardCharsets.US_ASCII));
         byte[] salt = AgePrimitives.random(SALT_BYTES);
-        out.writeBytes(salt);
+        out.write(salt);
         byte[] key = AgePrimitives.derive(fileKey, salt, "payload");
-        int chunks = Math.max(1, Math.ceilDiv(plaintext.length, CHUNK_BYTES));
-        for (int chunk = 0; chunk < chunks; chunk++) {
-            int start = chunk * CHUNK_BYTES;
-            byte[] part = Arrays.copyOfRange(plaintext, start, Math.min(plaintext.length, start + CHUNK_BYTES));
-            out.writeBytes(AgePrimitives.seal(key, nonce(chunk, chunk == chunks - 1), part));
-        }
-        return out.toByteArray();
+        byte[] next = in.readNBytes(CHUNK_BYTES);
+        long chunk = 0;
+        do {
+            byte[] part = next;
+            next = in.readNBytes(CHUNK_BYTES);
+            out.write(AgePrimitives.seal(key, nonce(chunk++, next.length == 0), part));
+        } while (next.length > 0);
     }
 
     private static byte[] headerMac(byte[] fileKey, byte[] header) {

@@ -1,12 +1,14 @@
 package io.skep.control.data.volume;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.MountLabelChecks;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
+import io.skep.wire.BackupRule;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -18,6 +20,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Reads how volumes are backed up from their labels and from those of the services that write to them. */
@@ -26,10 +31,12 @@ public final class BackupLabels {
     /** If services disagree, the mode that comes later in this list applies. */
     private static final List<String> MODES = List.of("off", "live", "pause", "stop");
 
+    private final ClusterState state;
     private final Map<String, List<Service>> writers = new HashMap<>();
 
     /** Reads all services. */
     public BackupLabels(ClusterState state) {
+        this.state = state;
         for (Service service : state.services().values()) {
             NamedMount.ofAllSlots(state, service).stream()
                     .filter(NamedMount::isWriter)
@@ -90,11 +97,57 @@ public final class BackupLabels {
 
     private static String mode(Service service) {
         String value = value(service.getSpec().getAnnotations().getLabelsMap());
-        return MODES.contains(value) ? value : command(service).isBlank() ? "pause" : "live";
+        return MODES.contains(value) ? value : "pause";
     }
 
-    /** Returns "pause", "stop", "live" or "off". The volume's own label comes first. */
+    /** Returns "pause", "stop", "live" or "off". A rule comes first, and then the volume's own label. */
     public String mode(VolumeRecord volume) {
+        Optional<BackupRule.Choice> choice = BackupRules.of(state, volume.getNodeId()).stream()
+                .filter(rule -> MountLabels.isWithin(source(volume), rule.getSource()))
+                .max(Comparator.comparingInt(rule -> rule.getSource().length()))
+                .map(BackupRule::getChoice);
+        String labelled = labelledMode(volume);
+        return choice.map(chosen ->
+                        chosen == BackupRule.Choice.EXCLUDE ? "off" : labelled.equals("off") ? "pause" : labelled)
+                .orElse(labelled);
+    }
+
+    private static String source(VolumeRecord volume) {
+        return volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath();
+    }
+
+    /** Returns the paths inside a volume that a rule or a label excludes. */
+    private List<String> holes(VolumeRecord volume) {
+        Set<String> holes = new TreeSet<>();
+        for (Service service : writersOf(volume)) {
+            for (NamedMount named : NamedMount.ofAllSlots(state, service)) {
+                if (named.name().equals(volume.getName())
+                        && named.mount().getVolumeOptions().getSubpath().isEmpty()) {
+                    Stream.concat(
+                                    disposableTargets(service.getSpec()).stream(),
+                                    targetsBackedUpElsewhere(service.getSpec()).stream())
+                            .filter(target -> service.getSpec().getTask().getContainer().getMountsList().stream()
+                                    .noneMatch(mount ->
+                                            cleanPath(mount.getTarget()).equals(target)))
+                            .flatMap(target -> inside(
+                                    MountLabels.normalized(target),
+                                    cleanPath(named.mount().getTarget())))
+                            .forEach(holes::add);
+                }
+            }
+        }
+        for (BackupRule rule : BackupRules.of(state, volume.getNodeId())) {
+            inside(rule.getSource(), source(volume))
+                    .forEach(rule.getChoice() == BackupRule.Choice.EXCLUDE ? holes::add : holes::remove);
+        }
+        return List.copyOf(holes);
+    }
+
+    private static Stream<String> inside(String path, String directory) {
+        return path.startsWith(directory + "/") ? Stream.of(path.substring(directory.length() + 1)) : Stream.empty();
+    }
+
+    private String labelledMode(VolumeRecord volume) {
         String own = value(volume.getLabelsMap());
         return MODES.contains(own)
                 ? own
@@ -146,6 +199,7 @@ public final class BackupLabels {
     /** Returns a job with the mode and the dump commands of a volume. */
     public VolumeJob.Builder newJob(VolumeRecord volume) {
         VolumeJob.Builder job = VolumeJob.newBuilder()
+                .addAllHoles(holes(volume))
                 .setMode(
                         switch (mode(volume)) {
                             case "live" -> VolumeJob.Mode.LIVE;

@@ -11,6 +11,7 @@ import io.skep.wire.ServiceSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -44,6 +45,23 @@ public record ProbeLabel(boolean off, boolean rare, Map<Integer, String> paths) 
                 .distinct()
                 .limit(ENTRIES_MAX)
                 .toList();
+    }
+
+    /**
+     * Returns the paths that a value names, by the ports of the container.
+     *
+     * @param targets the container's ports, by the published ones
+     */
+    public static Map<Integer, String> pathsByTarget(String value, Map<Integer, Integer> targets) {
+        Map<Integer, String> byTarget = new TreeMap<>();
+        Objects.requireNonNullElse(parse(value.strip()), DEFAULT).paths.forEach((port, path) -> {
+            if (port != MAIN || Set.copyOf(targets.values()).size() == 1) {
+                byTarget.put(
+                        port == MAIN ? targets.values().iterator().next() : targets.getOrDefault(port, port),
+                        path.isEmpty() ? "/" : path);
+            }
+        });
+        return byTarget;
     }
 
     /** Ignores an invalid value, which an earlier release may have stored. */

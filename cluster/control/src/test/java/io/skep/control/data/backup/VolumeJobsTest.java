@@ -230,7 +230,7 @@ final class VolumeJobsTest {
     void labelsChooseTheMode() {
         label(SkepLabel.BACKUP_COMMAND.key(), "dump");
         assertThat(new BackupLabels(cluster.state()).newJob(volume()).build())
-                .matches(job -> job.getMode() == VolumeJob.Mode.LIVE)
+                .matches(job -> job.getMode() == VolumeJob.Mode.PAUSE)
                 .matches(job -> job.getDumps(0).getCommand().equals("dump"));
         label(SkepLabel.BACKUP.key(), "Stop");
         assertThat(new BackupLabels(cluster.state()).mode(volume())).isEqualTo("stop");

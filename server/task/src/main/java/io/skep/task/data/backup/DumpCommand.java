@@ -1,5 +1,6 @@
 package io.skep.task.data.backup;
 
+import io.skep.backup.content.ContentCounter;
 import io.skep.backup.content.DumpRun;
 import io.skep.common.container.OutputStreamKind;
 import io.skep.control.model.DumpFailure;
@@ -11,6 +12,7 @@ import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ExecConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -18,6 +20,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Runs a service's dump command in one of its containers, and keeps the end of its standard error. */
 public final class DumpCommand implements ProcessOutput.Listener {
@@ -41,14 +45,14 @@ public final class DumpCommand implements ProcessOutput.Listener {
     /**
      * Runs a command with the container's shell and user.
      *
-     * @throws IOException unless it exits with 0, as must the stages of a pipeline that writes a file
+     * @throws IOException unless each of its commands exits with 0, as must the stages of a pipeline that writes a file
      */
-    public static Done run(Execs execs, Container container, String command) throws IOException, InterruptedException {
+    static Done run(Execs execs, Container container, String command) throws IOException, InterruptedException {
         Instant start = Instant.now();
         Exec exec = execs.create(
                 container,
                 ExecConfig.newBuilder()
-                        .addAllCmd(List.of("/bin/sh", "-c", DumpPipelines.watched(command)))
+                        .addAllCmd(List.of("/bin/sh", "-ec", DumpPipelines.watched(command)))
                         .setAttachStderr(true)
                         .build());
         DumpCommand output = new DumpCommand();
@@ -71,6 +75,29 @@ public final class DumpCommand implements ProcessOutput.Listener {
         } finally {
             if (exec.isRunning()) {
                 Thread.ofVirtual().start(() -> end(exec));
+            }
+        }
+    }
+
+    /** Returns several commands as one, or null if there are none. */
+    public static @Nullable DumpRun together(List<Done> done) {
+        return done.isEmpty()
+                ? null
+                : new DumpRun(
+                        done.stream().map(dump -> dump.run().commands()).collect(Collectors.joining("\n")),
+                        done.getFirst().run().start(),
+                        done.getLast().run().end());
+    }
+
+    /**
+     * Fails if a command has complained and written an empty dump, because a script hides the exit codes of its
+     * pipelines.
+     */
+    public static void requireContent(List<Done> done, Path data) throws IOException, InterruptedException {
+        for (Done dump : done) {
+            if (!dump.errors().isEmpty() && ContentCounter.wroteEmptyDump(data, dump.run())) {
+                throw new IOException(
+                        "the dump is empty, although " + DumpFailure.exited(dump.container(), 0, dump.errors()));
             }
         }
     }

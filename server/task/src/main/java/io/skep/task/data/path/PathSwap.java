@@ -1,5 +1,6 @@
 package io.skep.task.data.path;
 
+import io.skep.common.volume.MountLabels;
 import io.skep.common.volume.OldData;
 import io.skep.engine.copy.OwnDirectories;
 import io.skep.engine.volume.VolumeStaging;
@@ -9,8 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -24,9 +28,17 @@ public final class PathSwap {
 
     /** Replaces a path durably. After a crash, the same call continues. */
     public static void replace(BoundPath bound, Path staged, String suffix) throws IOException {
+        replace(bound, staged, suffix, Set.of());
+    }
+
+    /** Leaves some paths inside as they are, such as the mount point of a disk or the data of another app. */
+    public static void replace(BoundPath bound, Path staged, String suffix, Set<String> holes) throws IOException {
         Path path = bound.real();
-        if (bound.isMountPoint()) {
-            replaceEntries(path, staged, suffix);
+        boolean staysInPlace =
+                !holes.isEmpty() || !MountLabels.isReplaceable(path.toString()) || Files.exists(installing(staged));
+        if (bound.isMountPoint() || (staysInPlace && Files.isDirectory(path))) {
+            replaceEntries(
+                    bound, staged, suffix, holes.stream().map(path::resolve).collect(Collectors.toSet()));
             return;
         }
         boolean vacant = Files.isDirectory(staged) && Files.isDirectory(path) && VolumeStaging.isEmpty(path);
@@ -34,6 +46,23 @@ public final class PathSwap {
             rename(path, unused(kept(bound, suffix)));
         }
         rename(staged, path);
+    }
+
+    /** Like {@link #replace} for a file, link or directory that is no mount point. It follows no link. */
+    public static void replaceEntry(Path path, Path staged, String suffix) throws IOException {
+        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS) && VolumeStaging.isEmpty(path)) {
+            Files.delete(path);
+        }
+        setAside(path, suffix);
+        createParents(path);
+        rename(staged, path);
+    }
+
+    /** Keeps whatever is at a path as old data. */
+    public static void setAside(Path path, String suffix) throws IOException {
+        if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+            rename(path, unused(Path.of(path + suffix)));
+        }
     }
 
     /** Like {@link #replace} for a directory on another disk, and a path that is no mount point. */
@@ -78,33 +107,76 @@ public final class PathSwap {
         return staged.resolveSibling(".skep-installing");
     }
 
-    private static void replaceEntries(Path path, Path staged, String suffix) throws IOException {
+    private static void replaceEntries(BoundPath bound, Path staged, String suffix, Set<Path> holes)
+            throws IOException {
+        Path path = bound.real();
+        Path kept = kept(bound, suffix);
         Path installing = installing(staged);
         if (!Files.exists(installing)) {
             if (!Files.isDirectory(staged)) {
-                throw new IOException("the data is a file, and " + path + " is a mount point; unmount it first");
+                throw new IOException("the data is a file, and " + path
+                        + " is a mount point or has other data inside; move that away first");
             }
-            if (!entries(path, name -> !stays(name)).isEmpty()) {
-                moveEntries(path, path.resolve(suffix));
-            }
+            clear(path, kept, kept, holes);
             rename(staged, installing);
         }
-        for (Path entry : entries(installing, _ -> true)) {
-            Path target = path.resolve(entry.getFileName());
+        fill(path, installing, kept, kept, holes);
+    }
+
+    private static boolean leadsToHole(Path entry, Set<Path> holes) {
+        return Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
+                && holes.stream().anyMatch(hole -> hole.startsWith(entry));
+    }
+
+    /** Moves a directory's entries to a place below the old data. */
+    private static void clear(Path directory, Path place, Path kept, Set<Path> holes) throws IOException {
+        for (Path entry : entries(directory, name -> !stays(name))) {
+            if (holes.contains(entry)) {
+                continue;
+            }
+            if (leadsToHole(entry, holes)) {
+                clear(entry, place.resolve(entry.getFileName()), kept, holes);
+            } else {
+                keep(entry, place, kept);
+            }
+        }
+        if (Files.isDirectory(place)) {
+            DiskSync.directory(place);
+        }
+        DiskSync.directory(directory);
+    }
+
+    private static void keep(Path entry, Path place, Path kept) throws IOException {
+        HostPathStaging.createPrivate(kept);
+        Files.move(
+                entry,
+                unused(Files.createDirectories(place).resolve(entry.getFileName())),
+                StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private static void fill(Path directory, Path staged, Path place, Path kept, Set<Path> holes) throws IOException {
+        FileTime modified = Files.getLastModifiedTime(staged);
+        for (Path entry : entries(staged, _ -> true)) {
+            Path target = directory.resolve(entry.getFileName());
             if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
-                if (stays(String.valueOf(entry.getFileName()))) {
+                if (stays(String.valueOf(entry.getFileName())) || holes.contains(target)) {
+                    continue;
+                } else if (leadsToHole(target, holes)) {
+                    if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+                        fill(target, entry, place.resolve(entry.getFileName()), kept, holes);
+                    }
                     continue;
                 }
                 // Something has written it since an interrupted attempt.
-                HostPathStaging.createPrivate(path.resolve(suffix));
-                rename(target, unused(path.resolve(suffix).resolve(entry.getFileName())));
+                keep(target, place, kept);
             }
             Files.move(entry, target, StandardCopyOption.ATOMIC_MOVE);
         }
         for (String attribute : List.of("unix:uid", "unix:gid", "unix:mode")) {
-            Files.setAttribute(path, attribute, Files.getAttribute(installing, attribute));
+            Files.setAttribute(directory, attribute, Files.getAttribute(staged, attribute));
         }
-        DiskSync.directory(path);
+        Files.setLastModifiedTime(directory, modified);
+        DiskSync.directory(directory);
     }
 
     /** Returns whether an entry of a mount point keeps its place. The name decides, because FAT has no owners. */

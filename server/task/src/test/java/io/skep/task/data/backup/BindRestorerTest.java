@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.fail;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.engine.copy.OwnDirectories;
+import io.skep.engine.copy.PartialTree;
 import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.task.container.TaskVolumes;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -102,7 +104,11 @@ final class BindRestorerTest {
             };
 
             String snapshot = restic.backUp(
-                            disk, "cluster", "app", Duration.ofMinutes(1), Restic.excluding(OwnDirectories.below(disk)))
+                            Objects.requireNonNull(disk.getParent()),
+                            List.of(PartialTree.of(disk, OwnDirectories.below(disk))),
+                            "cluster",
+                            "app",
+                            Duration.ofMinutes(1))
                     .snapshot();
             assertThat(contents(restic.restore(snapshot, Files.createDirectory(root.resolve("restored")))))
                     .containsExactlyInAnyOrder(expected);

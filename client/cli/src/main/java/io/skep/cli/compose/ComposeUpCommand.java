@@ -61,7 +61,7 @@ final class ComposeUpCommand extends ComposeVerb {
 
     @Option(
             names = {"-V", "--renew-anon-volumes"},
-            description = "Replace the containers, and delete their anonymous volumes")
+            description = "Replace the containers, and keep their anonymous volumes as old data")
     private boolean renewsVolumes;
 
     @Option(names = "--no-start", description = "Start nothing, as skep compose create")
@@ -99,7 +99,6 @@ final class ComposeUpCommand extends ComposeVerb {
             session.differences().ofCreation(stack, plan);
         }
         if (renewsVolumes) {
-            session.differences().ofRenewedVolumes();
             plan = renewVolumes(session, deployment, stack, plan);
         }
         if (attached) {
@@ -128,7 +127,7 @@ final class ComposeUpCommand extends ComposeVerb {
         SelectedServices renewed = SelectedServices.of(
                 session, deployment.forced(stack).map(ServiceSelection::key).toList());
         new ProjectLifecycle(session, null).takeDown(renewed.created());
-        new ProjectVolumeRemoval(session, renewed).deleteAnonymous();
+        new ProjectVolumeRemoval(session, renewed).renewAnonymous();
         deployment.build(StackBuilds.When.NEVER);
         deployment.recreate(ProjectDeployment.Recreate.NONE);
         return session.dryRun() ? plan : deployment.plan();

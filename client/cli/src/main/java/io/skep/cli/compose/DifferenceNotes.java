@@ -85,10 +85,6 @@ final class DifferenceNotes {
         note("the stop signal precedes SIGKILL for %s", stopped.stream().map(ServiceTarget::shortName));
     }
 
-    void ofRenewedVolumes() {
-        note("the old anonymous volumes are deleted, not left unused");
-    }
-
     /** @param containers those of the service that {@code run} names */
     void ofRun(ComposeNode service, List<ListedContainer> containers, boolean remove, boolean detach) {
         if (!remove) {

@@ -5,9 +5,11 @@ import io.skep.cli.service.ServiceTarget;
 import io.skep.common.volume.OldData;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.deploy.StackVolumes;
+import io.skep.compose.deploy.VolumeSetAside;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +20,8 @@ import java.util.stream.Collectors;
 
 /** Deletes the volumes of services that are down, but only those that Compose would have deleted. */
 final class ProjectVolumeRemoval {
+    private static final Duration REPLICATION_END = Duration.ofMinutes(1);
+
     private final ComposeSession session;
     private final SelectedServices services;
 
@@ -34,6 +38,27 @@ final class ProjectVolumeRemoval {
 
     void deleteAnonymous() throws IOException {
         delete(this::isAnonymous);
+    }
+
+    private void delete(Predicate<String> wanted) throws IOException {
+        StackVolumes volumes = select(wanted);
+        if (session.dryRun()) {
+            volumes.deleted().forEach(volume -> session.progress("Would delete volume " + volume.name()));
+        } else {
+            volumes.delete(session::progress);
+        }
+    }
+
+    /** Keeps their files as old data, because Compose leaves them unused. */
+    void renewAnonymous() throws IOException, InterruptedException {
+        StackVolumes volumes = select(this::isAnonymous);
+        if (session.dryRun()) {
+            volumes.deleted()
+                    .forEach(volume -> session.progress("Would keep volume " + volume.name() + " as old data"));
+        } else {
+            volumes.setAside(
+                    new VolumeSetAside(session.api(), session.terminal().clock(), REPLICATION_END, session::progress));
+        }
     }
 
     private boolean isAnonymous(String volume) {
@@ -65,7 +90,7 @@ final class ProjectVolumeRemoval {
         return names;
     }
 
-    private void delete(Predicate<String> wanted) throws IOException {
+    private StackVolumes select(Predicate<String> wanted) throws IOException {
         List<String> others = services.all().stream()
                 .filter(each ->
                         !services.selected().contains(each) && !each.service().flag("Down"))
@@ -88,10 +113,6 @@ final class ProjectVolumeRemoval {
         kept.forEach((name, reason) -> session.progress("Volume " + name + " is kept: " + reason));
         volumes.warnings().forEach(warning -> session.progress("WARNING: " + warning));
         volumes.retain(wanted.and(name -> !kept.containsKey(name)));
-        if (session.dryRun()) {
-            volumes.deleted().forEach(volume -> session.progress("Would delete volume " + volume.name()));
-        } else {
-            volumes.delete(session::progress);
-        }
+        return volumes;
     }
 }

@@ -69,7 +69,7 @@ class ComposeUpTest {
         String db = containers("db");
         compose("up -d").expect();
         assertThat(exec("web.1", "echo $MODE $(ls /cache)")).isEqualTo("new old");
-        compose("up -d -V web").expect();
+        assertThat(compose("up -d -V web").err()).contains("is kept for 7 days");
         assertThat(exec("web.1", "ls /cache")).isEmpty();
         assertThat(containers("db")).isEqualTo(db);
 

@@ -54,16 +54,18 @@ final class ComposeHostCheck {
 
     void run(List<String> managedPlugins) throws IOException {
         Map<String, AdoptedVolume> planned = AdoptedVolume.plan(docker, dataRoot.resolve("engine/volumes"));
+        Set<Path> strays = DockerPaths.strays(docker);
         long copiedBytes = 0;
         for (JsonView volume : docker.volumes()) {
             AdoptedVolume adopted = planned.get(volume.text("Name"));
-            if (adopted == null) {
-                checkOmitted(volume, managedPlugins);
-            } else {
+            if (adopted != null) {
                 copiedBytes += checkVolume(volume, adopted);
+            } else if (strays.stream().noneMatch(path -> path.endsWith(volume.text("Name")))) {
+                // Docker lists any directory there as a volume.
+                checkOmitted(volume, managedPlugins);
             }
         }
-        String obstacle = DockerPaths.obstacle(Path.of(docker.root()), dataRoot, planned);
+        String obstacle = DockerPaths.obstacle(docker, dataRoot, planned);
         if (planned.values().stream().anyMatch(AdoptedVolume::moves)) {
             report.accept(warning(
                     FindingCode.ADOPTION_VOLUME_DIFFERS,
@@ -72,7 +74,7 @@ final class ComposeHostCheck {
         }
         Path root = DataMove.existing(Path.of(docker.root()));
         List<String> inside = Stream.concat(
-                        Stream.of(dataRoot.toString()),
+                        Stream.concat(Stream.of(dataRoot), strays.stream()).map(Path::toString),
                         planned.values().stream().map(volume -> volume.options().getOrDefault("device", "")))
                 .filter(path -> Path.of(path).startsWith(root))
                 .toList();

@@ -244,8 +244,7 @@ final class ComposeHostSwitch {
                         "OfUnits",
                         OwnerUnits.transientContainers(units, docker),
                         "ShowsPaths",
-                        DockerPaths.obstacle(Path.of(docker.root()), dataRoot, planned)
-                                .isEmpty()));
+                        DockerPaths.obstacle(docker, dataRoot, planned).isEmpty()));
         plainContainers().save();
         if (!dataRoot.equals(DockerSettings.DEFAULT_DATA_ROOT)) {
             // Without its disk, skepd would start on an empty directory.

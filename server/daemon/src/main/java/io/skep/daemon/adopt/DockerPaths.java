@@ -2,6 +2,7 @@ package io.skep.daemon.adopt;
 
 import io.skep.common.json.JsonView;
 import io.skep.engine.file.HostMounts;
+import io.skep.http.DockerSnapshot;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.SearchPath;
 import java.io.IOException;
@@ -9,6 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Shows Skep's volumes and logs at Docker's paths, by bind mounts: backup tools follow no symbolic link, and would
@@ -32,7 +36,9 @@ record DockerPaths(Path docker, Path own, boolean writable) {
     private static final Path WATCH = Path.of("/etc/systemd/system/skep-docker-paths.path");
 
     /** Returns why the mounts would hide something that is still in use, or an empty string. */
-    static String obstacle(Path docker, Path dataRoot, Map<String, AdoptedVolume> volumes) throws IOException {
+    static String obstacle(DockerSnapshot snapshot, Path dataRoot, Map<String, AdoptedVolume> volumes)
+            throws IOException {
+        Path docker = Path.of(snapshot.root());
         Path hidden = DataMove.existing(docker).resolve("volumes");
         if (DataMove.existing(dataRoot).startsWith(hidden)) {
             return "Skep's data root is in there";
@@ -43,7 +49,38 @@ record DockerPaths(Path docker, Path own, boolean writable) {
                 return "volume " + volume.name() + " still needs its directory there";
             }
         }
-        return "";
+        return strays(snapshot).stream()
+                .findFirst()
+                .map(path -> "a container still needs " + path)
+                .orElse("");
+    }
+
+    /** Returns the directories among Docker's volumes that containers mount by their paths, and that are no volumes. */
+    static Set<Path> strays(DockerSnapshot snapshot) throws IOException {
+        Path volumes = DataMove.existing(Path.of(snapshot.root()).resolve("volumes"));
+        Set<Path> found = new TreeSet<>();
+        for (JsonView container : snapshot.containers()) {
+            for (Path path : AdoptedVolume.boundPaths(snapshot, container)) {
+                if (path.startsWith(volumes) && !path.equals(volumes)) {
+                    Path inside = volumes.relativize(path);
+                    if (inside.getNameCount() > 1
+                            ? !inside.getName(1).toString().equals("_data")
+                            : !isVolume(path)) {
+                        found.add(volumes.resolve(inside.getName(0)));
+                    }
+                }
+            }
+        }
+        return found;
+    }
+
+    private static boolean isVolume(Path directory) throws IOException {
+        if (!Files.isDirectory(directory.resolve("_data"))) {
+            return false;
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.allMatch(entry -> entry.endsWith("_data") || entry.endsWith("opts.json"));
+        }
     }
 
     /** Returns where the files of a data root of Docker's can be read. */

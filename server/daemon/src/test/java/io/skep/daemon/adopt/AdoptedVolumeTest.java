@@ -51,6 +51,31 @@ class AdoptedVolumeTest {
         return plan(directory.resolve("skep"));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "volumes,false",
+        "volumes/db,false",
+        "volumes/db/_data,false",
+        "volumes/plex,true",
+        "volumes/plex/config,true"
+    })
+    void dockersPathsHideNoMountedDirectory(String mounted, boolean hidden) throws IOException {
+        Path root = directory.toRealPath().resolve("root");
+        Files.createDirectories(root.resolve("volumes/db/_data"));
+        Files.createDirectories(root.resolve("volumes/plex/config"));
+        DockerSnapshot snapshot = new DockerSnapshot(new JsonView(Map.of(
+                "Info",
+                Map.of("DockerRootDir", root.toString()),
+                "Containers",
+                List.of(Map.of(
+                        "Mounts",
+                        List.of(Map.of(
+                                "Type", "bind", "Source", root.resolve(mounted).toString())))))));
+
+        assertThat(DockerPaths.obstacle(snapshot, skep, Map.of()))
+                .isEqualTo(hidden ? "a container still needs " + root.resolve("volumes/plex") : "");
+    }
+
     @Test
     void renamesInBothDirectionsAndCanBeRepeated() throws Exception {
         Object inode = Files.getAttribute(docker, "unix:ino");

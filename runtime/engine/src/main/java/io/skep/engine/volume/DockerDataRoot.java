@@ -2,15 +2,14 @@ package io.skep.engine.volume;
 
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Mount;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
  * Redirects bind mounts of Docker's {@code volumes} and {@code containers} directories to this engine's, which have the
  * same layout. Stacks such as Portainer's agent and log collectors name Docker's paths, and the same service may also
- * run on Docker Engines. A source that exists on the host is redirected only if it is an adoption's mount of the same
- * files, which may be read-only.
+ * run on Docker Engines. A source that exists on the host is redirected only if it is in one of the
+ * {@link ReadOnlyViews}.
  *
  * @param docker Docker's data root
  * @param own the directory with this engine's {@code volumes} and {@code containers}
@@ -34,21 +33,15 @@ public record DockerDataRoot(Path docker, Path own) {
     }
 
     private String redirect(String source) {
-        if (!source.startsWith(docker.toString()) || source.indexOf('\0') >= 0) {
+        if (source.indexOf('\0') >= 0) {
             return source;
         }
         Path path = Path.of(source).normalize();
-        boolean known = path.startsWith(docker.resolve("volumes")) || path.startsWith(docker.resolve("containers"));
-        if (!known) {
-            return source;
+        if (ReadOnlyViews.DIRECTORIES.stream().map(docker::resolve).anyMatch(path::startsWith)
+                && Files.notExists(path)
+                && Files.exists(own.resolve(docker.relativize(path)))) {
+            return own.resolve(docker.relativize(path)).toString();
         }
-        Path counterpart = own.resolve(docker.relativize(path));
-        try {
-            return Files.exists(counterpart) && (Files.notExists(path) || Files.isSameFile(path, counterpart))
-                    ? counterpart.toString()
-                    : source;
-        } catch (IOException _) {
-            return source;
-        }
+        return new ReadOnlyViews(own).behind(source);
     }
 }

@@ -46,6 +46,7 @@ final class LocalDriver implements VolumeDriver {
             Map.of("device", List.of("type"), "type", List.of("device"), "o", List.of("device", "type"));
 
     private final Path directory;
+    private final ReadOnlyViews views;
     private final NameLocks locks = new NameLocks();
 
     /** The IDs of the containers that have a device mounted, by volume. Each set is guarded by its volume's lock. */
@@ -55,6 +56,11 @@ final class LocalDriver implements VolumeDriver {
         Files.createDirectories(directory);
         // The kernel names mounts by their real paths.
         this.directory = directory.toRealPath();
+        this.views = new ReadOnlyViews(directory.resolve("..").normalize());
+    }
+
+    ReadOnlyViews views() {
+        return views;
     }
 
     @Override
@@ -230,7 +236,9 @@ final class LocalDriver implements VolumeDriver {
                 requireAvailable(volume);
                 NetworkShares.runOnPlatformThread(() -> dropIfDead(data));
                 if (!HostMounts.isMounted(data)) {
+                    views.hide(data);
                     mountDevice(data, volume.getOptionsMap());
+                    views.show(data);
                 }
                 resume(volume, containerId);
             }
@@ -258,7 +266,7 @@ final class LocalDriver implements VolumeDriver {
         }
     }
 
-    private static void mountDevice(Path data, Map<String, String> options) {
+    private void mountDevice(Path data, Map<String, String> options) {
         String type = options.getOrDefault("type", "");
         String device = options.getOrDefault("device", "");
         String details = options.getOrDefault("o", "");
@@ -267,7 +275,7 @@ final class LocalDriver implements VolumeDriver {
                 NetworkShares.runOnPlatformThread(
                         () -> HostMounts.mount(device, data, type, NetworkShares.options(type, device, details)));
             } else {
-                HostMounts.mount(device, data, type, List.of(details.split(",", -1)));
+                HostMounts.mount(views.behind(device), data, type, List.of(details.split(",", -1)));
             }
         } catch (IOException e) {
             throw EngineException.internal(
@@ -301,8 +309,9 @@ final class LocalDriver implements VolumeDriver {
         }
     }
 
-    private static void unmountDevice(Volume volume) throws IOException {
+    private void unmountDevice(Volume volume) throws IOException {
         Path data = Path.of(volume.getMountpoint());
+        views.hide(data);
         LinuxFiles.unmount(data, LinuxFiles.MNT_DETACH);
         if (HostMounts.isMounted(data)) {
             throw new IOException(data + " is still mounted");

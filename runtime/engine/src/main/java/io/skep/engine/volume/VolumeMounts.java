@@ -290,9 +290,10 @@ public final class VolumeMounts implements MountProvider {
         return all;
     }
 
-    private static OciMount bind(MountPoint point) {
+    private OciMount bind(MountPoint point) {
         SharedMountGuard.OF_HOST.requireMounted(point.getSource());
-        Path source = Path.of(point.getSource());
+        // The container may be older than the view.
+        Path source = Path.of(volumes.views().behind(point.getSource()));
         if (!Files.exists(source)) {
             if (!point.getMakesSource()) {
                 throw MissingBindSourceException.rejection(point.getSource());
@@ -313,7 +314,7 @@ public final class VolumeMounts implements MountProvider {
             options.add(readOnly(point));
         }
         options.add(point.getPropagation());
-        return new OciMount(point.getDestination(), "bind", point.getSource(), options);
+        return new OciMount(point.getDestination(), "bind", source.toString(), options);
     }
 
     /** Recursive unless the user has opted out. {@code RecursiveReadOnly} adapts that to the runtime and kernel. */

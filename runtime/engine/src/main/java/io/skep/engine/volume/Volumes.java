@@ -239,6 +239,10 @@ public final class Volumes {
                 .build();
     }
 
+    ReadOnlyViews views() {
+        return local.views();
+    }
+
     /** Returns the total size of the files in a directory. */
     public static long sizeBytes(Path directory) throws IOException {
         long[] bytes = {0};

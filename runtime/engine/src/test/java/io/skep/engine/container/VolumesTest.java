@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -105,6 +106,34 @@ final class VolumesTest {
 
         Files.createDirectories(docker.resolve("theirs"));
         assertThat(run(mount(all), "ls /all")).containsExactly("theirs");
+    }
+
+    @Test
+    void writesBehindReadOnlyViewOfVolumes() throws Exception {
+        Path view = Files.createDirectories(engine.fixture.directory.resolve("other-root/volumes"));
+        Path device = Files.createDirectories(engine.fixture.directory.resolve("device"));
+        Path link = Files.createSymbolicLink(engine.fixture.directory.resolve("link"), view.resolve("seen/_data"));
+        run(binds("seen:/s").build(), "true");
+        HostMounts.mount(engine.fixture.directory.resolve("volumes").toString(), view, "", List.of("bind", "ro"));
+        try {
+            LinuxFiles.mount("none", view, "", LinuxFiles.MS_PRIVATE, "");
+            run(binds(view + "/seen/_data/new:/a", link + ":/b").build(), "echo 1 >/a/one && echo 2 >/b/two");
+            assertThat(view.resolve("seen/_data/new/one")).hasContent("1");
+            assertThat(view.resolve("seen/_data/two")).hasContent("2");
+
+            Files.writeString(device.resolve("kept"), "3");
+            engine.instance.volumes.create(named("bound").toBuilder()
+                    .putAllDriverOpts(Map.of("type", "none", "o", "bind", "device", device.toString()))
+                    .build());
+            Container user = engine.startSleeper(binds("bound:/d").build());
+            assertThat(view.resolve("bound/_data/kept")).hasContent("3");
+            assertThatThrownBy(() -> Files.delete(view.resolve("bound/_data/kept")))
+                    .hasMessageContaining("Read-only file system");
+            engine.instance.containers.remove(user, true, false);
+            assertThat(HostMounts.isMounted(view.resolve("bound/_data"))).isFalse();
+        } finally {
+            LinuxFiles.unmount(view, LinuxFiles.MNT_DETACH);
+        }
     }
 
     @Test

@@ -65,7 +65,7 @@ final class ComposeHostCheck {
                 checkOmitted(volume, managedPlugins);
             }
         }
-        String obstacle = DockerPaths.obstacle(docker, dataRoot, planned);
+        String obstacle = DockerPaths.obstacle(docker, dataRoot, planned, strays);
         if (planned.values().stream().anyMatch(AdoptedVolume::moves)) {
             report.accept(warning(
                     FindingCode.ADOPTION_VOLUME_DIFFERS,
@@ -98,7 +98,7 @@ final class ComposeHostCheck {
         if (!obstacle.isEmpty()) {
             return "; change any backup job that reads the old path, which cannot show them because " + obstacle;
         }
-        return "; the old path shows the same files, so delete nothing there while Docker is installed";
+        return "; the old path shows them read-only, so change any job or share on the host that writes there";
     }
 
     /** Skep passes GPUs only by CDI. */

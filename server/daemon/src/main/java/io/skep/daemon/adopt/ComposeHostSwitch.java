@@ -244,7 +244,8 @@ final class ComposeHostSwitch {
                         "OfUnits",
                         OwnerUnits.transientContainers(units, docker),
                         "ShowsPaths",
-                        DockerPaths.obstacle(docker, dataRoot, planned).isEmpty()));
+                        DockerPaths.obstacle(docker, dataRoot, planned, DockerPaths.strays(docker))
+                                .isEmpty()));
         plainContainers().save();
         if (!dataRoot.equals(DockerSettings.DEFAULT_DATA_ROOT)) {
             // Without its disk, skepd would start on an empty directory.
@@ -282,8 +283,7 @@ final class ComposeHostSwitch {
         });
         DockerNetworkCleanup.removeBridges(unused);
         if (records.read(PLAN).flag("ShowsPaths")) {
-            new DockerPaths(Path.of(docker.root()), configuration().dataRoot().resolve("engine"), true)
-                    .install(records);
+            new DockerPaths(Path.of(docker.root()), configuration().dataRoot().resolve("engine")).install(records);
         }
     }
 

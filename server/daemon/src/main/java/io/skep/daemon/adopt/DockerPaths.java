@@ -2,6 +2,7 @@ package io.skep.daemon.adopt;
 
 import io.skep.common.json.JsonView;
 import io.skep.engine.file.HostMounts;
+import io.skep.engine.volume.ReadOnlyViews;
 import io.skep.http.DockerSnapshot;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.SearchPath;
@@ -18,25 +19,23 @@ import java.util.stream.Stream;
  * Shows Skep's volumes and logs at Docker's paths, by bind mounts: backup tools follow no symbolic link, and would
  * mirror an empty directory.
  *
- * <p>People delete Docker's data root after they have removed Docker. So once dockerd is gone, the mounts are read-only
- * and have no mounts below them.
+ * <p>People take Docker's data root for a leftover and delete it, so the mounts are read-only and private.
  *
  * @param docker Docker's data root
  * @param own the directory with Skep's {@code volumes} and {@code containers}
  */
-record DockerPaths(Path docker, Path own, boolean writable) {
+record DockerPaths(Path docker, Path own) {
     /** Docker's data root without the mounts. */
     private static final Path UNCOVERED = Path.of("/run/skep-docker");
 
     private static final Path STAGED = Path.of("/run/skep-docker-staged");
     private static final String PURGE_SCRIPT = "/var/lib/docker/nuke-graph-directory.sh";
     private static final String RECORD = "docker-paths.json";
-    private static final List<String> DIRECTORIES = List.of("volumes", "containers");
     private static final Path SERVICE = Path.of("/etc/systemd/system/skep-docker-paths.service");
     private static final Path WATCH = Path.of("/etc/systemd/system/skep-docker-paths.path");
 
     /** Returns why the mounts would hide something that is still in use, or an empty string. */
-    static String obstacle(DockerSnapshot snapshot, Path dataRoot, Map<String, AdoptedVolume> volumes)
+    static String obstacle(DockerSnapshot snapshot, Path dataRoot, Map<String, AdoptedVolume> volumes, Set<Path> strays)
             throws IOException {
         Path docker = Path.of(snapshot.root());
         Path hidden = DataMove.existing(docker).resolve("volumes");
@@ -49,7 +48,7 @@ record DockerPaths(Path docker, Path own, boolean writable) {
                 return "volume " + volume.name() + " still needs its directory there";
             }
         }
-        return strays(snapshot).stream()
+        return strays.stream()
                 .findFirst()
                 .map(path -> "a container still needs " + path)
                 .orElse("");
@@ -95,7 +94,7 @@ record DockerPaths(Path docker, Path own, boolean writable) {
 
     /** Mounts them now and at each boot. */
     void install(AdoptionRecords records) throws IOException, InterruptedException {
-        records.writeJson(RECORD, Map.of("Docker", docker.toString(), "Own", own.toString(), "Writable", writable));
+        records.writeJson(RECORD, Map.of("Docker", docker.toString(), "Own", own.toString()));
         EngineUnits.write(SERVICE, """
                 [Unit]
                 Description=Skep's volumes and logs at Docker's paths
@@ -109,7 +108,7 @@ record DockerPaths(Path docker, Path own, boolean writable) {
                 """.formatted(docker, own));
         EngineUnits.write(WATCH, """
                 [Unit]
-                Description=Removal of Docker Engine, which makes Docker's paths read-only
+                Description=Removal of Docker Engine, whose purge unmounts Docker's paths
 
                 [Path]
                 PathChanged=%s
@@ -144,7 +143,7 @@ record DockerPaths(Path docker, Path own, boolean writable) {
                 AtomicFiles.delete(unit);
             }
             DockerPaths paths = read(records);
-            for (String directory : DIRECTORIES) {
+            for (String directory : ReadOnlyViews.DIRECTORIES) {
                 paths.unmount(directory);
             }
             if (Files.isDirectory(UNCOVERED) && HostMounts.isMounted(UNCOVERED)) {
@@ -156,59 +155,42 @@ record DockerPaths(Path docker, Path own, boolean writable) {
 
     private static DockerPaths read(AdoptionRecords records) throws IOException {
         JsonView record = records.read(RECORD);
-        return new DockerPaths(Path.of(record.text("Docker")), Path.of(record.text("Own")), record.flag("Writable"));
+        return new DockerPaths(Path.of(record.text("Docker")), Path.of(record.text("Own")));
     }
 
     private void mount() throws IOException, InterruptedException {
-        boolean hasDocker = SearchPath.find("dockerd").isPresent();
-        if (!hasDocker) {
-            sealAndAwaitPurge();
-        }
+        awaitPurge();
         Files.createDirectories(docker);
         if (!HostMounts.isMounted(Files.createDirectories(UNCOVERED))) {
             HostCommand.run("mount", "--bind", "--make-private", docker.toString(), UNCOVERED.toString());
         }
-        for (String directory : DIRECTORIES) {
+        for (String directory : ReadOnlyViews.DIRECTORIES) {
             Path target = Files.createDirectories(docker.resolve(directory));
             Path source = Files.createDirectories(own.resolve(directory));
             if (Files.isSameFile(source, target)
-                    && Files.isWritable(target) == (hasDocker && writable)
-                    && (hasDocker || !hasMountsBelow(target))) {
+                    && !Files.isWritable(target)
+                    && (ReadOnlyViews.showMounts() || !hasMountsBelow(target))) {
                 continue;
             }
             unmount(directory);
             // Somebody may be wiping the target right now, so the mount is read-only before it appears there.
             String staged = Files.createDirectories(STAGED).toString();
-            String bind = hasDocker ? "--rbind" : "--bind";
-            String propagation = hasDocker ? "--make-rslave" : "--make-private";
-            HostCommand.run("mount", bind, propagation, source.toString(), staged);
+            HostCommand.run("mount", "--bind", "--make-private", source.toString(), staged);
             try {
-                if (!hasDocker || !writable) {
-                    HostCommand.run("mount", "--options", "remount,bind,ro", staged);
-                }
-                HostCommand.run("mount", bind, propagation, staged, target.toString());
+                HostCommand.run("mount", "--options", "remount,bind,ro", staged);
+                HostCommand.run("mount", "--bind", "--make-private", staged, target.toString());
             } finally {
                 HostCommand.run("umount", "--lazy", staged);
             }
         }
+        new ReadOnlyViews(own).showAll();
     }
 
     /**
      * The purge of Debian's package lists the mounts, unmounts them and wipes the data root. It fails if a mount comes
-     * or goes meanwhile, so they become read-only in place, and are replaced only after it.
+     * or goes meanwhile.
      */
-    private void sealAndAwaitPurge() throws IOException, InterruptedException {
-        for (String directory : DIRECTORIES) {
-            if (isShown(directory)) {
-                String target = docker.resolve(directory).toString();
-                try {
-                    HostCommand.run("mount", "--options", "remount,bind,ro", target);
-                    HostCommand.run("mount", "--make-private", target);
-                } catch (IOException _) {
-                    // It has just been unmounted, or a file is open for writing. The caller replaces it.
-                }
-            }
-        }
+    private static void awaitPurge() {
         ProcessHandle.allProcesses()
                 .filter(process -> process.info()
                         .arguments()

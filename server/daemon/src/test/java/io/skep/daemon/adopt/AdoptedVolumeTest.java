@@ -72,7 +72,7 @@ class AdoptedVolumeTest {
                         List.of(Map.of(
                                 "Type", "bind", "Source", root.resolve(mounted).toString())))))));
 
-        assertThat(DockerPaths.obstacle(snapshot, skep, Map.of()))
+        assertThat(DockerPaths.obstacle(snapshot, skep, Map.of(), DockerPaths.strays(snapshot)))
                 .isEqualTo(hidden ? "a container still needs " + root.resolve("volumes/plex") : "");
     }
 

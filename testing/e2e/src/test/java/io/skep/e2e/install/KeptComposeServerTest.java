@@ -87,6 +87,10 @@ final class KeptComposeServerTest {
             server.type(ADOPT);
             assertThat(differences(server, checks, expected)).isEmpty();
 
+            // The owner takes Docker's directory for a leftover.
+            host.shell("rm -rf /var/lib/docker");
+            assertThat(differences(server, checks, expected)).as("after rm -rf").isEmpty();
+
             // The package wipes Docker's data root, and has the CLI too. Docker's manual then has people wipe it again.
             String containers = server.containers().replaceAll("/clock .*\n", "");
             host.shell("""

@@ -7,6 +7,7 @@ import io.skep.common.label.StackLabels;
 import io.skep.common.volume.MountLabels;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
+import io.skep.engine.copy.PartialTree;
 import io.skep.engine.project.LocalProject;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
@@ -278,12 +279,20 @@ public final class NodeData {
         return recorded().anyMatch(path::startsWith);
     }
 
+    /** Returns the disk space of a volume or a host path; 0 if this node lacks it. */
+    public long bytes(String source) throws IOException {
+        Path real = real(source);
+        return real.isAbsolute() && Files.exists(real)
+                ? PartialTree.of(real, List.of()).bytesUpTo(Long.MAX_VALUE)
+                : 0;
+    }
+
     Stream<Path> recorded() {
         return scope.getRecordedList().stream().map(this::real);
     }
 
     /** Returns whether a project's directory has much besides the project. */
-    static boolean isWide(Path directory) {
+    public static boolean isWide(Path directory) {
         return WIDE.matcher(directory.toString()).matches() || AppPlace.isOfSystem(directory.toString());
     }
 

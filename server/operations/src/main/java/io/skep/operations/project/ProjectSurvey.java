@@ -172,12 +172,12 @@ final class ProjectSurvey {
         }
     }
 
-    /** A restore of such a path would return other apps, or a whole file server, to the past. */
+    /** A failover of such a path would replace all apps of a host, or a whole file server. */
     private boolean isTooWide(String path, HostPathReader.Found found, List<Use> uses) throws IOException {
         Optional<String> inner = foreignWriters.keySet().stream()
                 .filter(other -> !other.equals(path) && MountLabels.isWithin(other, path))
                 .min(Comparator.naturalOrder());
-        if (inner.isPresent()) {
+        if (inner.isPresent() && NodeData.isWide(Path.of(path))) {
             omit(uses, path + " contains " + inner.get() + ", which another app writes", false);
             outline(path, true);
         } else if (found.state().getShared()) {

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 /**
  * The names of old data, which is what a restore, a rollback, an import or a failover has replaced. It has the name of
  * its volume or host path with a suffix; inside a mount point, only the suffix. The name also identifies the old data
- * of earlier releases. It is never enough to leave a file out of a copy.
+ * of earlier releases. It is never enough to leave a file out of a move or a standby's copy.
  */
 public final class OldData {
     /** The start of the name of a directory with the copies of a host path from before updates. */

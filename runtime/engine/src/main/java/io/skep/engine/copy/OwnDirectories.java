@@ -12,14 +12,17 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the directories that Skep keeps among an app's files: a mount point cannot be renamed, so its old data and its
  * staged copies lie inside it. No backup, move or copy includes them. Besides its name and place, each is known by
- * belonging to root with the mode 0700.
+ * belonging to root with the mode 0700, where its file system can store that.
  */
 public final class OwnDirectories {
+    private static final Set<String> WITHOUT_OWNERS = Set.of("exfat", "fuseblk", "ntfs3", "vfat");
+
     private OwnDirectories() {}
 
     /** Returns whether such a directory could have this name. */
@@ -30,13 +33,17 @@ public final class OwnDirectories {
     /** Returns whether a directory is a mount point, and has one of them under a name. */
     public static boolean isIn(Path directory, String name) {
         try {
-            return hasName(name) && isPrivate(directory.resolve(name)) && isMountPoint(directory.toRealPath());
+            return hasName(name)
+                    && isMountPoint(directory.toRealPath())
+                    && (isPrivate(directory.resolve(name))
+                            || WITHOUT_OWNERS.contains(HostMounts.containing(directory.toRealPath())
+                                    .type()));
         } catch (IOException | InvalidPathException _) {
             return false;
         }
     }
 
-    /** Returns all of them below a path, and the copies from before updates of the host paths inside it. */
+    /** Returns all of them below a path, and the old data and the copies from before updates of the paths inside it. */
     public static List<Path> below(Path root) throws IOException {
         List<Path> found = new ArrayList<>();
         Files.walkFileTree(root, new SimpleFileVisitor<>() {
@@ -48,7 +55,7 @@ public final class OwnDirectories {
                 if (!directory.equals(root)
                         && (name.startsWith(OldData.UPDATE_COPIES)
                                 ? isPrivate(directory)
-                                : isIn(directory.resolveSibling("."), name))) {
+                                : isIn(directory.resolveSibling("."), name) || isBesideOriginal(directory, name))) {
                     found.add(directory);
                     return FileVisitResult.SKIP_SUBTREE;
                 }
@@ -77,6 +84,12 @@ public final class OwnDirectories {
                 && (HostMounts.isMounted(real)
                         || !Files.getAttribute(real, "unix:dev")
                                 .equals(Files.getAttribute(real.resolveSibling("."), "unix:dev")));
+    }
+
+    private static boolean isBesideOriginal(Path directory, String name) {
+        return OldData.isName(name)
+                && !OldData.isOf("", name)
+                && Files.exists(directory.resolveSibling(OldData.originalName(name)));
     }
 
     private static boolean isPrivate(Path entry) {

@@ -103,6 +103,7 @@ public final class EngineVolumeOperator implements VolumeOperator {
                         .map(Container::record)
                         .filter(VolumeUsers::isRunning)
                         .toList());
+        paths.swaps().finishInterrupted();
         this.volumes = volumes;
         this.users = () -> new VolumeUsers(containers.get(), volumes.get());
         this.storages = new DataStorages(volumes, users, claims, paths);

@@ -25,16 +25,22 @@ public final class ClaimedPaths {
     private final Supplier<List<ContainerRecord>> runningContainers;
     private final HostPathStaging staging;
     private final HostPathCheckpoints checkpoints;
+    private final RecordedSwaps swaps;
 
     public ClaimedPaths(Path engineRoot, Supplier<List<ContainerRecord>> runningContainers) {
         this.engineRoot = engineRoot;
         this.runningContainers = runningContainers;
         this.staging = new HostPathStaging(engineRoot.resolve("host-paths/staging"));
         this.checkpoints = new HostPathCheckpoints(engineRoot.resolve("host-paths/checkpoints"));
+        this.swaps = new RecordedSwaps(engineRoot.resolve("host-paths/swaps"));
     }
 
     public HostPathStaging staging() {
         return staging;
+    }
+
+    public RecordedSwaps swaps() {
+        return swaps;
     }
 
     public HostPathCheckpoints checkpoints() {

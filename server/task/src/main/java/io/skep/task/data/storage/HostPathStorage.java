@@ -52,7 +52,7 @@ record HostPathStorage(VolumeClaim claim, ClaimedPaths paths) implements DataSto
     @Override
     public void replace(Path staged, LastCheck lastCheck) throws IOException, InterruptedException {
         lastCheck.run();
-        PathSwap.replace(path(), staged, OldData.replacedSuffix());
+        paths.swaps().replace(path(), staged, OldData.replacedSuffix());
     }
 
     @Override

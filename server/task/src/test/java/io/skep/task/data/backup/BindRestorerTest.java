@@ -103,6 +103,9 @@ final class BindRestorerTest {
                 "app/.failed-20200101T000000Z/note: mine"
             };
 
+            Path inner = Files.createDirectory(disk.resolve("app.replaced-20200101T000000Z"));
+            assertThat(OwnDirectories.below(disk)).contains(inner);
+            Files.delete(inner);
             String snapshot = restic.backUp(
                             Objects.requireNonNull(disk.getParent()),
                             List.of(PartialTree.of(disk, OwnDirectories.below(disk))),

@@ -96,6 +96,11 @@ final class DataStorageCrashTest {
             assertThat(status).isIn(0, 137);
 
             Node node = new Node(root, kind);
+            if (status != 0 && List.of(Kind.HOST_PATH, Kind.MOUNT_POINT).contains(kind)) {
+                node.paths.swaps().finishInterrupted();
+                Path tree = node.storage.tree();
+                assertThat(tree.resolve("a")).as("without a retry").hasSameTextualContentAs(tree.resolve("b"));
+            }
             if (status != 0) {
                 node.replace();
             }
@@ -127,6 +132,7 @@ final class DataStorageCrashTest {
         private final Kind kind;
         private final Volumes volumes;
         private final DataStorage storage;
+        private final ClaimedPaths paths;
 
         Node(Path root, Kind kind) throws IOException {
             this.root = root;
@@ -153,11 +159,12 @@ final class DataStorageCrashTest {
                 case HOST_PATH -> claim.setHostPath(root.resolve("disk/app").toString());
                 case MOUNT_POINT -> claim.setHostPath(root.resolve("disk").toString());
             }
+            this.paths = new ClaimedPaths(root.resolve("engine"), List::of);
             this.storage = new DataStorages(
                             () -> volumes,
                             () -> fail("no container runs"),
                             new TaskVolumes(() -> volumes, () -> fail("no container runs")),
-                            new ClaimedPaths(root.resolve("engine"), List::of))
+                            paths)
                     .of(claim.build(), labels());
         }
 

@@ -24,8 +24,9 @@ public final class OpenDirectory implements Closeable {
     private static final int AT_SYMLINK_NOFOLLOW = 0x100;
     private static final int AT_REMOVEDIR = 0x200;
 
-    /** RESOLVE_NO_XDEV, RESOLVE_NO_SYMLINKS and RESOLVE_BENEATH. */
-    private static final long RESOLVE_CONFINED = 0x01 | 0x04 | 0x08;
+    private static final long RESOLVE_NO_XDEV = 0x01;
+    /** That, RESOLVE_NO_SYMLINKS and RESOLVE_BENEATH. */
+    private static final long RESOLVE_CONFINED = RESOLVE_NO_XDEV | 0x04 | 0x08;
 
     private static final long OPENAT2 = 437;
     private static final int OPEN_HOW_BYTES = 24;
@@ -54,8 +55,12 @@ public final class OpenDirectory implements Closeable {
     private final int descriptor;
     private final String prefix;
 
-    private OpenDirectory(int descriptor) {
+    /** The name of a file that may be a mount. */
+    private final @Nullable String trusted;
+
+    private OpenDirectory(int descriptor, @Nullable String trusted) {
         this.descriptor = descriptor;
+        this.trusted = trusted;
         this.prefix = "/proc/self/fd/" + descriptor + "/";
     }
 
@@ -65,7 +70,14 @@ public final class OpenDirectory implements Closeable {
 
     /** Opens a directory at a trusted path. */
     public static OpenDirectory of(Path path) throws LinuxException {
-        return new OpenDirectory(LinuxFiles.open(path, LinuxFiles.O_RDONLY | LinuxFiles.O_DIRECTORY));
+        return new OpenDirectory(LinuxFiles.open(path, LinuxFiles.O_RDONLY | LinuxFiles.O_DIRECTORY), null);
+    }
+
+    /** Opens the directory of a trusted path. That may be a bind-mounted file, as /etc/fstab is on some systems. */
+    public static OpenDirectory around(Path path) throws LinuxException {
+        return new OpenDirectory(
+                LinuxFiles.open(path.resolveSibling("."), LinuxFiles.O_RDONLY | LinuxFiles.O_DIRECTORY),
+                String.valueOf(path.getFileName()));
     }
 
     /**
@@ -74,7 +86,7 @@ public final class OpenDirectory implements Closeable {
      * @throws LinuxException ELOOP or ENOTDIR at a symlink, EXDEV at a mount point
      */
     public OpenDirectory openDirectory(String path) throws LinuxException {
-        return new OpenDirectory(open(path, LinuxFiles.O_DIRECTORY | O_NOATIME, 0));
+        return new OpenDirectory(open(path, LinuxFiles.O_DIRECTORY | O_NOATIME, 0), null);
     }
 
     /**
@@ -106,7 +118,8 @@ public final class OpenDirectory implements Closeable {
             MemorySegment how = call.allocate(OPEN_HOW_BYTES);
             how.set(ValueLayout.JAVA_LONG, 0, flags | O_CLOEXEC);
             how.set(ValueLayout.JAVA_LONG, 8, mode);
-            how.set(ValueLayout.JAVA_LONG, 16, RESOLVE_CONFINED);
+            boolean mayBeMount = path.equals(trusted) && (flags & LinuxFiles.O_DIRECTORY) == 0;
+            how.set(ValueLayout.JAVA_LONG, 16, mayBeMount ? RESOLVE_CONFINED & ~RESOLVE_NO_XDEV : RESOLVE_CONFINED);
             return call.check(
                     call.call(SYSCALL, OPENAT2, descriptor, call.pointer(path), how.address(), OPEN_HOW_BYTES), "open");
         }

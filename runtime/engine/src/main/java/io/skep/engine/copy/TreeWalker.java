@@ -56,7 +56,7 @@ final class TreeWalker {
         for (Map.Entry<String, Path> root : roots.entrySet()) {
             Path path = root.getValue();
             int top = root.getKey().length() + 1;
-            try (OpenDirectory parent = OpenDirectory.of(path.resolveSibling("."))) {
+            try (OpenDirectory parent = OpenDirectory.around(path)) {
                 visit(
                         new Location(
                                 parent,

@@ -22,6 +22,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -181,6 +182,46 @@ final class ResticTest {
                 assertThat(snapshot.tag()).isEqualTo("volume=a");
                 assertThat(snapshot.number()).isEqualTo(7);
             });
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aDiscardedSnapshotDoesNotCountWhereDeletionIsDenied() throws Exception {
+        BackupRepository local = localRepository();
+        Process server = new ProcessBuilder(
+                        "rclone",
+                        "serve",
+                        "restic",
+                        "--config=",
+                        "--append-only",
+                        "--addr=127.0.0.1:0",
+                        local.getLocation())
+                .start();
+        try {
+            String url = server.errorReader()
+                    .lines()
+                    .flatMap(line ->
+                            Pattern.compile("http://[0-9.:]+/").matcher(line).results())
+                    .findFirst()
+                    .orElseThrow()
+                    .group();
+            try (Restic restic =
+                    new Restic(local.toBuilder().setLocation("rest:" + url).build(), directories())) {
+                String whole =
+                        restic.backUp("file", new byte[1], "one", "volume=a").snapshot();
+                String partial =
+                        restic.backUp("file", new byte[2], "one", "volume=a").snapshot();
+                restic.discard(partial, "one");
+                assertThat(root.resolve("repository/snapshots"))
+                        .isDirectoryContaining(
+                                file -> file.getFileName().toString().startsWith(partial));
+                assertThat(restic.snapshots())
+                        .extracting(ResticSnapshot::shortId)
+                        .containsExactly(whole);
+            }
+        } finally {
+            server.destroy();
         }
     }
 

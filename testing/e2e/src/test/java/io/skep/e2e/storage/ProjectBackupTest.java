@@ -8,6 +8,7 @@ import io.skep.e2e.lab.LabRegistry;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -197,6 +198,34 @@ class ProjectBackupTest {
                                 other
                                         + " --yes; skep backup configure --repository $RESTIC_REPOSITORY; skep app restore b --dry-run"))
                 .contains("lacks data that the one before had");
+    }
+
+    @Test
+    void refusesAnUnmountedDiskSavesManyMountsAndRecoversFromAFullDisk() throws IOException {
+        LabHost host = shop.startEmpty();
+        host.load(shop.lab.image());
+        Path disk = Files.createDirectory(shop.lab.state().resolve("nas"));
+        Path table = Files.writeString(host.directory().resolve("fstab"), "tmpfs " + disk + " tmpfs size=40m\n");
+        host.exec("mount", "--bind", table.toString(), "/etc/fstab").expect();
+        String configure = "skep backup configure --repository " + disk + "/skep";
+        assertThat(shop.attempt(host, configure).out()).contains(disk + " is not mounted");
+        assertThat(disk).isEmptyDirectory();
+
+        host.exec("mount", disk.toString()).expect();
+        shop.sh(host, """
+                mkdir -p apps/many/{1..65}; cd apps/many; for n in {1..65}; do echo $n >$n/file; done
+                docker run --detach --name many --restart always --stop-signal KILL \\
+                  $(for n in {1..65}; do echo --volume $PWD/$n:/$n; done) bb:1 sleep 1d
+                """ + configure + "; skep backup run; head -c 60M /dev/urandom >1/large");
+        Shell.Result full = shop.attempt(host, "skep backup run");
+        assertThat(full.status()).isEqualTo(1);
+        assertThat(full.out()).contains("no space left");
+
+        shop.sh(
+                host,
+                "cd apps/many; head -c 5M /dev/urandom >1/large; skep backup run; rm */file; skep app restore many --yes");
+        assertThat(shop.sh(host, "docker exec many sh -c 'cat /[0-9]*/file | wc -l; wc -c </1/large'"))
+                .isEqualTo("65\n5242880");
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.common.text.ByteSizes;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -155,7 +156,15 @@ final class BackupConfigureCommand implements Callable<Integer> {
     }
 
     private void printInventory() throws IOException {
-        BackupInventory inventory = daemon.api().call(BackupRoutes.INVENTORY.at());
+        BackupInventory inventory;
+        try {
+            inventory = daemon.api().call(BackupRoutes.INVENTORY.at());
+        } catch (ApiStatusException e) {
+            // The repository is set all the same, as on a manager that has yet to be upgraded.
+            ResponseText.printWarnings(
+                    terminal, List.of("failed to list what the backups will save: " + e.getMessage()));
+            return;
+        }
         List<List<String>> rows = new ArrayList<>(List.of(List.of("APP", "SIZE", "DATA")));
         inventory
                 .items()
@@ -167,8 +176,7 @@ final class BackupConfigureCommand implements Callable<Integer> {
         TextTable.lines(rows).forEach(terminal.out()::println);
         terminal.out().println();
         terminal.out()
-                .println(
-                        "Each run saves this, the images and the pinned volumes. To leave something out, run: skep backup exclude PATH");
+                .println("Each run saves this and the images. To leave something out, run: skep backup exclude PATH");
         ResponseText.printWarnings(terminal, inventory.warnings());
     }
 

@@ -33,6 +33,7 @@ import io.skep.backup.run.BackupRun;
 import io.skep.backup.run.BackupRunner;
 import io.skep.backup.run.BackupStatus;
 import io.skep.backup.run.DrillRunner;
+import io.skep.backup.run.RecoveryReads;
 import io.skep.backup.run.RepositoryCheck;
 import io.skep.backup.run.RepositorySetup;
 import io.skep.control.data.backup.RestoreTarget;
@@ -91,6 +92,7 @@ public final class RepositoryEndpoints {
     private final ClusterProvider provider;
     private final @Nullable Engine engine;
     private final ResticDirectories directories;
+    private final RecoveryReads recovery = new RecoveryReads();
 
     public RepositoryEndpoints(SwarmNode node, @Nullable Engine engine, ResticDirectories directories) {
         this.node = node;
@@ -178,7 +180,7 @@ public final class RepositoryEndpoints {
     }
 
     private AppRestorer apps() {
-        return new AppRestorer(provider, cluster(), directories, new EngineProvider(engine));
+        return new AppRestorer(provider, cluster(), directories, new EngineProvider(engine), recovery);
     }
 
     private BackupOverview configure(BackupConfiguration in) throws IOException, InterruptedException {

@@ -53,7 +53,7 @@ public final class AppVolumes {
     }
 
     /** Returns the volumes of an app that a complete run saves. */
-    List<VolumeRecord> scheduled(String app) {
+    public List<VolumeRecord> scheduled(String app) {
         return byApp.getOrDefault(app, List.of()).stream()
                 .filter(labels::isScheduled)
                 .sorted(Comparator.comparing(VolumeRecord::getName))

@@ -23,12 +23,13 @@ public record NamedBackups(List<String> volumes, List<NodeApp> apps, boolean nee
         Set<String> volumes = new LinkedHashSet<>();
         Set<NodeApp> apps = new LinkedHashSet<>();
         boolean needsState = false;
+        List<NodeApp> known = NodeApp.known(state);
         for (String name : names) {
             boolean isVolume = state.volumes().get(name) != null;
             Optional<ProjectBackup> owner = isVolume
                     ? Optional.empty()
                     : ProjectBackups.findData(state, name).map(ProjectBackups.Data::project);
-            List<NodeApp> found = NodeApp.known(state).stream()
+            List<NodeApp> found = known.stream()
                     .filter(app -> !isVolume
                             && (owner.isPresent()
                                     ? app.record(state).equals(owner)

@@ -35,10 +35,7 @@ public record NodeApp(Node node, String name) {
      * others when it is asked.
      */
     public static List<NodeApp> known(ClusterState state) {
-        return state.nodes().values().stream()
-                .filter(node -> NodeCapabilities.isSkep(node)
-                        && Nodes.withoutExecutor(node).isEmpty())
-                .sorted(Comparator.comparing(DisplayFormat::name))
+        return nodes(state).stream()
                 .flatMap(node -> Stream.concat(
                                 Stream.concat(
                                                 Project.of(node).stream().map(Project::name),
@@ -52,6 +49,15 @@ public record NodeApp(Node node, String name) {
                                         .distinct(),
                                 Stream.of(SavedApps.NODE).filter(name -> ProjectBackups.covers(state, node, name)))
                         .map(name -> new NodeApp(node, name)))
+                .toList();
+    }
+
+    /** Returns the nodes that can have data and can save it, by name. */
+    public static List<Node> nodes(ClusterState state) {
+        return state.nodes().values().stream()
+                .filter(node -> NodeCapabilities.isSkep(node)
+                        && Nodes.withoutExecutor(node).isEmpty())
+                .sorted(Comparator.comparing(DisplayFormat::name))
                 .toList();
     }
 

@@ -132,21 +132,21 @@ public final class RecipeSnapshots {
                 .toList();
     }
 
-    public static ProjectRecipe read(Restic restic, ResticSnapshot snapshot, BackupSettings settings)
+    static String key(ResticSnapshot recipe) {
+        return recipe.tag().substring(TAG.length());
+    }
+
+    /** Returns all recipes in the snapshot of one. */
+    static ProjectRecipes read(Restic restic, ResticSnapshot snapshot, BackupSettings settings)
             throws IOException, InterruptedException {
         boolean single = snapshot.path().isEmpty();
         byte[] content = AppSnapshots.decrypt(
                 restic.dump(snapshot.id(), single ? SINGLE_FILE : FILE, BYTES_MAX), snapshot, settings);
-        if (single) {
-            return ProjectRecipe.parseFrom(content);
-        }
-        ProjectRecipe recipe = ProjectRecipes.parseFrom(new GZIPInputStream(new ByteArrayInputStream(content)))
-                .getRecipesMap()
-                .get(snapshot.tag().substring(TAG.length()));
-        if (recipe == null) {
-            throw new IOException("snapshot " + snapshot.shortId() + " lacks the recipe that its tags name");
-        }
-        return recipe;
+        return single
+                ? ProjectRecipes.newBuilder()
+                        .putRecipes(key(snapshot), ProjectRecipe.parseFrom(content))
+                        .build()
+                : ProjectRecipes.parseFrom(new GZIPInputStream(new ByteArrayInputStream(content)));
     }
 
     /** Finds what belongs to each recipe among some snapshots. */

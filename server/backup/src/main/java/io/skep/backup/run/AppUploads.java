@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The part of a {@link BackupRun} that saves the nodes' apps, one at a time. One that takes long, in a dump command or
+ * The part of a {@link BackupRun} that saves the nodes' apps, two at a time. One that takes long, in a dump command or
  * in a first upload, continues beside the others. For use by one thread.
  */
 final class AppUploads {
@@ -117,10 +117,21 @@ final class AppUploads {
         for (NodeApp app : List.copyOf(running.keySet())) {
             await(app, patience);
         }
+        NodeApp ahead = null;
         while (!waiting.isEmpty()) {
             NodeApp app = waiting.removeFirst();
+            // First backups go alone, or two apps would each upload the image that they share.
+            boolean alone = app.record(cluster.localState())
+                    .filter(record -> record.getOutcome().hasSucceededAt())
+                    .isEmpty();
             start(app, BackupGroup.getDefaultInstance());
-            await(app, patience);
+            if (ahead != null) {
+                await(ahead, patience);
+            }
+            ahead = alone || waiting.isEmpty() ? null : app;
+            if (ahead == null) {
+                await(app, patience);
+            }
         }
         complete();
     }

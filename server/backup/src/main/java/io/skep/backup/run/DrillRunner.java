@@ -156,7 +156,7 @@ public final class DrillRunner {
     private ProjectRunner.Saved latest(ProjectBackup record) throws IOException, InterruptedException {
         String lost = "the repository lacks its last backup, or that is damaged; run \"skep backup check\"";
         try {
-            ProjectRunner.Saved saved = new ProjectRunner(cluster, directories)
+            ProjectRunner.Saved saved = new ProjectRunner(cluster, directories, new RecoveryReads())
                     .read(record, null, ProjectRunner.Wanted.ALSO_SUSPECT, Map.of());
             if (record.getFirstPass().isEmpty()
                     ? saved.passedOver().isEmpty()

@@ -1,7 +1,9 @@
 package io.skep.backup.run;
 
 import io.skep.apitypes.backup.AppRestoreReport;
+import io.skep.backup.app.AppSnapshots;
 import io.skep.backup.app.ImageSurvey;
+import io.skep.backup.app.RecipeReader;
 import io.skep.backup.app.RecipeSnapshots;
 import io.skep.backup.content.BackupWarnings;
 import io.skep.backup.content.SnapshotSeries;
@@ -43,8 +45,10 @@ public final class ProjectRunner {
 
     private final BackupCluster cluster;
     private final ResticDirectories directories;
+    private final RecoveryReads recovery;
 
-    public ProjectRunner(BackupCluster cluster, ResticDirectories directories) {
+    public ProjectRunner(BackupCluster cluster, ResticDirectories directories, RecoveryReads recovery) {
+        this.recovery = recovery;
         this.cluster = cluster;
         this.directories = directories;
     }
@@ -70,8 +74,9 @@ public final class ProjectRunner {
      * A backup of an app.
      *
      * @param passedOver why it is not the newest
+     * @param images the IDs of its images' snapshots, by digest
      */
-    record Saved(ResticSnapshot snapshot, ProjectRecipe recipe, List<String> passedOver) {}
+    record Saved(ResticSnapshot snapshot, ProjectRecipe recipe, List<String> passedOver, Map<String, String> images) {}
 
     /** Which backups count. */
     enum Wanted {
@@ -85,12 +90,15 @@ public final class ProjectRunner {
         ClusterState state = cluster.localState();
         BackupSettings settings = BackupRunner.settings(state);
         try (Restic restic = new Restic(settings.getRepository(), directories)) {
-            List<ResticSnapshot> all = restic.snapshots();
+            // A lost node makes no further backups.
+            RecipeReader reader = Nodes.isLost(state, record.getNodeId())
+                    ? recovery.reader(restic, settings, record)
+                    : new RecipeReader(restic, settings);
+            List<ResticSnapshot> all = reader.snapshots();
             RecipeSnapshots.Index index = new RecipeSnapshots.Index(all);
             List<ResticSnapshot> candidates = new ArrayList<>(SnapshotSeries.select(
                     all, Lookups.requireCluster(state).getId(), RecipeSnapshots.tag(record.getKey())));
-            List<String> passedOver =
-                    new ArrayList<>(restic.listingWarning().stream().toList());
+            List<String> passedOver = new ArrayList<>(reader.warning().stream().toList());
             boolean anySound = candidates.stream()
                     .anyMatch(each ->
                             index.isWhole(each) && suspicion(state, index, each).isEmpty());
@@ -106,7 +114,12 @@ public final class ProjectRunner {
                         : Optional.of("is damaged or has expired");
                 try {
                     if (fault.isEmpty()) {
-                        return new Saved(snapshot, RecipeSnapshots.read(restic, snapshot, settings), passedOver);
+                        ProjectRecipe recipe = reader.read(restic, snapshot);
+                        Map<String, String> images = new HashMap<>();
+                        recipe.getImagesList()
+                                .forEach(image -> AppSnapshots.findImage(all, image.getDigest())
+                                        .ifPresent(found -> images.put(image.getDigest(), found.id())));
+                        return new Saved(snapshot, recipe, passedOver, images);
                     }
                 } catch (ResticException e) {
                     if (!e.isDamage()) {
@@ -118,6 +131,7 @@ public final class ProjectRunner {
                     passedOver.add(SnapshotSeries.passedOver(snapshot, fault.orElseThrow()));
                 }
             }
+            recovery.forget();
             throw new CommandException(
                     Code.NOT_FOUND,
                     "the repository has no backup of " + record.getKey()
@@ -167,6 +181,7 @@ public final class ProjectRunner {
             try {
                 return restore(record, ready(state, node.getId()), saved, order.clone());
             } catch (ResticException e) {
+                recovery.forget();
                 // An owner who has seen a plan, or has named a time, gets that backup or none.
                 if (!e.isDamage() || at != null || damaged.size() == DAMAGED_BACKUPS_MAX) {
                     throw e;
@@ -201,6 +216,7 @@ public final class ProjectRunner {
                                         .getRepository())
                                 .setKey(record.getKey())
                                 .setRecipe(recipe)
+                                .putAllImageSnapshots(saved.images())
                                 .setSnapshot(saved.snapshot().id())
                                 .build());
         if (!order.getDryRun()

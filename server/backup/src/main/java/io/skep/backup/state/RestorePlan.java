@@ -3,6 +3,7 @@ package io.skep.backup.state;
 import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.BackupContents.Item;
 import io.skep.backup.file.StateBackup;
+import io.skep.common.label.StackLabels;
 import io.skep.common.text.HumanDuration;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -49,7 +50,8 @@ public final class RestorePlan {
                 .sorted(Comparator.comparing(DisplayFormat::name))
                 .forEach(node -> lines.add(describe(backup.state(), node, workerTimeout)));
         backup.state().volumes().values().stream()
-                .filter(volume -> isLost(backup.state(), volume, workerTimeout))
+                .filter(volume ->
+                        !StackLabels.isProject(volume.getStack()) && isLost(backup.state(), volume, workerTimeout))
                 .map(volume -> "keep the tasks of volume " + volume.getName() + " pending, because its data is on "
                         + VolumeRecords.ownerName(backup.state(), volume))
                 .sorted()

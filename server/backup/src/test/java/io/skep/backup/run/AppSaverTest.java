@@ -8,9 +8,9 @@ import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.state.BackupFixtures;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AppBackup;
 import io.skep.wire.BackupRepository;
@@ -49,7 +49,7 @@ final class AppSaverTest {
         cluster.change(transaction -> BackupFixtures.STATE.nodes().values().forEach(node -> {
             Node.Builder current = node.toBuilder();
             current.getDescriptionBuilder()
-                    .setFeatureLevel(FeatureLevel.CURRENT)
+                    .setFeatureLevel(SupportedReleases.LEVEL)
                     .getEngineBuilder()
                     .putLabels(SkepLabel.VERSION.key(), "1");
             transaction.put(Kind.NODE, current.build());

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.StateBackup;
+import io.skep.common.SupportedReleases;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.ActivityLease;
@@ -59,7 +59,7 @@ final class StateBackupTest {
         assertThatThrownBy(() -> decode(content)).hasMessageContainingAll("newer format", "upgrade Skep");
         StateBackup newer = new StateBackup(
                 backup.header().toBuilder()
-                        .setFeatureLevel(FeatureLevel.CURRENT + 1)
+                        .setFeatureLevel(SupportedReleases.LEVEL + 1)
                         .build(),
                 STATE);
         assertThatThrownBy(() -> decode(newer.encode())).hasMessageContainingAll("feature level", "upgrade Skep");

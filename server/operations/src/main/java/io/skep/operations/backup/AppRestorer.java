@@ -10,6 +10,7 @@ import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.BackupRunner;
 import io.skep.backup.run.ProjectRunner;
+import io.skep.backup.run.RecoveryReads;
 import io.skep.common.container.SavedApps;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.Rehearsal;
@@ -34,13 +35,19 @@ public final class AppRestorer {
     private final BackupCluster cluster;
     private final ResticDirectories directories;
     private final EngineProvider engine;
+    private final ProjectRunner projects;
 
     public AppRestorer(
-            ClusterProvider provider, BackupCluster cluster, ResticDirectories directories, EngineProvider engine) {
+            ClusterProvider provider,
+            BackupCluster cluster,
+            ResticDirectories directories,
+            EngineProvider engine,
+            RecoveryReads recovery) {
         this.provider = provider;
         this.cluster = cluster;
         this.directories = directories;
         this.engine = engine;
+        this.projects = new ProjectRunner(cluster, directories, recovery);
     }
 
     /** A name without a node means the stack, if a project has that name too. */
@@ -66,7 +73,8 @@ public final class AppRestorer {
                     "no project named " + request.app()
                             + " has a backup; for the lost node of a stack, use \"skep volume restore --to\"");
         }
-        return new StackRestorer(provider, cluster, directories, engine).restore(request.app(), at, request.dryRun());
+        return new StackRestorer(provider, cluster, directories, engine, projects)
+                .restore(request.app(), at, request.dryRun());
     }
 
     public AppRestoreReport restoreData(ProjectBackups.Data data, String node, @Nullable Instant at, boolean dryRun)
@@ -116,8 +124,9 @@ public final class AppRestorer {
         }
         try {
             return SavedApps.isStack(record.getName()) && !order.getDryRun()
-                    ? new StackRestorer(provider, cluster, directories, engine).restorePart(record, node, at, order)
-                    : new ProjectRunner(cluster, directories).restore(record, node, at, order);
+                    ? new StackRestorer(provider, cluster, directories, engine, projects)
+                            .restorePart(record, node, at, order)
+                    : projects.restore(record, node, at, order);
         } catch (NodeRequests.RejectedException e) {
             throw new ApiException(e.status(), String.valueOf(e.getMessage()));
         }

@@ -3,14 +3,15 @@ package io.skep.operations.backup;
 import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.BackupInventory;
 import io.skep.apitypes.backup.BackupRuleChange;
+import io.skep.backup.app.AppSaver;
+import io.skep.backup.app.AppVolumes;
 import io.skep.backup.app.NodeApp;
 import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.ProjectRunner;
 import io.skep.common.container.SavedApps;
+import io.skep.common.label.StackLabels;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.ProtectedProjects;
-import io.skep.control.model.NodeCapabilities;
-import io.skep.control.model.Nodes;
 import io.skep.control.project.Project;
 import io.skep.control.project.ProjectBackups;
 import io.skep.operations.ObjectLookup;
@@ -20,6 +21,7 @@ import io.skep.wire.AppBackup;
 import io.skep.wire.BackupRule;
 import io.skep.wire.InventoryOrder;
 import io.skep.wire.Node;
+import io.skep.wire.NodeInventory;
 import io.skep.wire.ProjectBackup;
 import io.skep.wire.ProjectContainer;
 import io.skep.wire.ProjectRecipe;
@@ -29,6 +31,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -39,21 +42,26 @@ public record BackupSelection(BackupCluster cluster) {
         ClusterState state = cluster.read();
         List<BackupInventory.Item> items = new ArrayList<>();
         List<String> warnings = new ArrayList<>();
-        for (NodeApp host : NodeApp.known(state).stream()
-                .filter(app -> app.name().equals(SavedApps.NODE))
-                .toList()) {
+        AppVolumes volumes = new AppVolumes(state);
+        for (Node node : NodeApp.nodes(state)) {
+            NodeApp host = new NodeApp(node, SavedApps.NODE);
+            Map<String, String> pinned = pinned(state, volumes, node);
+            if (!host.isCovered(state) && pinned.isEmpty()) {
+                continue;
+            }
             try {
-                Node node = ProjectRunner.ready(state, host.node().getId());
-                cluster.nodes()
+                NodeInventory found = cluster.nodes()
                         .inventory(
-                                node,
+                                ProjectRunner.ready(state, node.getId()),
                                 InventoryOrder.newBuilder()
                                         .setScope(NodeApp.scope(state, node))
-                                        .setMeasure(true)
-                                        .build())
-                        .getAppsList()
-                        .forEach(app -> describe(
-                                DisplayFormat.name(node) + "/" + SavedApps.appName(app.getName()), app, items));
+                                        .setMeasure(host.isCovered(state))
+                                        .addAllPinned(pinned.keySet())
+                                        .build());
+                String prefix = DisplayFormat.name(node) + "/";
+                pinned.forEach((source, app) ->
+                        items.add(saved(prefix + app, source, found.getPinnedBytesOrDefault(source, 0))));
+                found.getAppsList().forEach(app -> describe(prefix + SavedApps.appName(app.getName()), app, items));
             } catch (IOException e) {
                 warnings.add("failed to list the data of " + host.title() + ": " + e.getMessage());
             }
@@ -61,14 +69,25 @@ public record BackupSelection(BackupCluster cluster) {
         return new BackupInventory(items, warnings);
     }
 
+    /** Returns the app of each volume and host path of a node that is saved through its record. */
+    private static Map<String, String> pinned(ClusterState state, AppVolumes volumes, Node node) {
+        Map<String, String> found = new LinkedHashMap<>();
+        for (String app : AppSaver.apps(state).keySet()) {
+            volumes.scheduled(app).stream()
+                    .filter(volume -> volume.getNodeId().equals(node.getId()))
+                    .forEach(volume -> found.putIfAbsent(
+                            volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath(),
+                            StackLabels.appName(app)));
+        }
+        return found;
+    }
+
+    private static BackupInventory.Item saved(String app, String source, long bytes) {
+        return new BackupInventory.Item(app, (source.startsWith("/") ? "" : "volume ") + source, bytes, true, false);
+    }
+
     private static void describe(String name, ProjectRecipe app, List<BackupInventory.Item> items) {
-        app.getDataList()
-                .forEach(data -> items.add(new BackupInventory.Item(
-                        name,
-                        (data.getSource().startsWith("/") ? "" : "volume ") + data.getSource(),
-                        data.getBytes(),
-                        true,
-                        false)));
+        app.getDataList().forEach(data -> items.add(saved(name, data.getSource(), data.getBytes())));
         app.getSealedList().stream()
                 .collect(Collectors.groupingBy(
                         BackupSelection::title,
@@ -113,10 +132,7 @@ public record BackupSelection(BackupCluster cluster) {
         if (!named.isEmpty()) {
             return ObjectLookup.findReadyNode(state, named);
         }
-        List<Node> all = state.nodes().values().stream()
-                .filter(node -> NodeCapabilities.isSkep(node)
-                        && Nodes.withoutExecutor(node).isEmpty())
-                .toList();
+        List<Node> all = NodeApp.nodes(state);
         List<Node> found = all.stream()
                 .filter(node ->
                         all.size() == 1 || sources(state, node).anyMatch(known -> MountLabels.overlap(known, source)))

@@ -75,10 +75,14 @@ final class StackRestorer {
     private final List<String> warnings = new ArrayList<>();
 
     StackRestorer(
-            ClusterProvider provider, BackupCluster cluster, ResticDirectories directories, EngineProvider engine) {
+            ClusterProvider provider,
+            BackupCluster cluster,
+            ResticDirectories directories,
+            EngineProvider engine,
+            ProjectRunner parts) {
         this.provider = provider;
         this.runner = new BackupRunner(cluster, directories);
-        this.parts = new ProjectRunner(cluster, directories);
+        this.parts = parts;
         this.directories = directories;
         this.engine = engine;
     }

@@ -102,7 +102,7 @@ final class Drill {
         clean(engine);
         PrivateFiles.createDirectory(scratch);
         try (Restic restic = new Restic(order.getRepository(), directories)) {
-            return attempt(new RecipeDownloads(engine, restic));
+            return attempt(new RecipeDownloads(engine, restic, Map.of()));
         } catch (IOException | EngineException e) {
             return result(DrillRecord.Result.FAILED, String.valueOf(e.getMessage()))
                     .build();

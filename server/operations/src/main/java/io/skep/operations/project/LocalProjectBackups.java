@@ -97,6 +97,9 @@ public final class LocalProjectBackups {
                     new AppSurvey(engine, data, AppSurvey.LargeData.SAVE, recipe).measure(host.settings());
                 }
             }
+            for (String source : order.getPinnedList()) {
+                found.putPinnedBytes(source, data.bytes(source));
+            }
             return found.build();
         });
     }

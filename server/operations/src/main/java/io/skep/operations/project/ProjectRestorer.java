@@ -83,9 +83,10 @@ final class ProjectRestorer {
         } else if (done && order.getKeepExisting()) {
             return new AppRestoreReport.Outcome(
                     List.of(), missing, true, Readiness.await(engine, name, recipe), warnings, notes);
-        } else if (order.getUnlessExisting() && !new RestoreChanges(host, order).existing.isEmpty()) {
-            return new AppRestoreReport.Outcome(
-                    new RestoreChanges(host, order).existing, missing, false, List.of(), warnings, notes);
+        }
+        List<String> existing = order.getUnlessExisting() ? new RestoreChanges(host, order).existing : List.of();
+        if (!existing.isEmpty()) {
+            return new AppRestoreReport.Outcome(existing, missing, false, List.of(), warnings, notes);
         } else if (!missing.isEmpty()) {
             throw new ApiException(
                     409,
@@ -135,7 +136,7 @@ final class ProjectRestorer {
             }
             RestoreChanges changes = new RestoreChanges(host, order);
             notes.addAll(changes.notes);
-            RecipeDownloads downloads = new RecipeDownloads(engine, restic);
+            RecipeDownloads downloads = new RecipeDownloads(engine, restic, order.getImageSnapshotsMap());
             new StagedRestore(host, downloads, journal.addAllNewerFiles(changes.newerFiles))
                     .download(changes)
                     .ifPresent(notes::add);

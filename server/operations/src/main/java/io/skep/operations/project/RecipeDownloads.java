@@ -13,15 +13,19 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Fetches the data and the images of a recipe. */
 final class RecipeDownloads {
     private final Engine engine;
     private final Restic restic;
+    private final Map<String, String> images;
     private @Nullable List<ResticSnapshot> snapshots;
 
-    RecipeDownloads(Engine engine, Restic restic) {
+    /** @param images the IDs of images' snapshots, by digest; the others are looked up */
+    RecipeDownloads(Engine engine, Restic restic, Map<String, String> images) {
+        this.images = images;
         this.engine = engine;
         this.restic = restic;
     }
@@ -59,9 +63,12 @@ final class RecipeDownloads {
 
     /** Returns the ID of the snapshot that has an image. */
     String snapshot(ProjectRecipe.Image image) throws IOException, InterruptedException {
-        return AppSnapshots.findImage(snapshots(), image.getDigest())
-                .orElseThrow(() -> lost("image " + image.getNames(0)))
-                .id();
+        String known = images.get(image.getDigest());
+        return known != null
+                ? known
+                : AppSnapshots.findImage(snapshots(), image.getDigest())
+                        .orElseThrow(() -> lost("image " + image.getNames(0)))
+                        .id();
     }
 
     private static IOException lost(String what) {

@@ -191,6 +191,18 @@ class AppActionsTest {
         finish("project-restore-done");
         assertThat(inProject(manager, "diary", "echo $(cat /data/rows /uploads/rows)"))
                 .isEqualTo("first first");
+
+        String uploads = lab.state().resolve("diary/uploads").toString();
+        open("backups");
+        browser.press("Exclude a path");
+        browser.fill("Host path, or VOLUME/PATH", uploads);
+        awaitPlan("exclude", "the backups leave out " + uploads);
+        confirm("Exclude a path", "");
+        assertThat(skep("backup run diary") + skep("backup status")).contains("you have excluded it");
+        browser.press("Include");
+        awaitPlan("include", "the backups include " + uploads);
+        confirm("Include", "");
+        assertThat(skep("backup run diary") + skep("backup status")).doesNotContain("you have excluded it");
     }
 
     @Test

@@ -106,6 +106,10 @@ final class AppRecovery {
             console.say("The chosen apps answer. Run this command without --app for the others.");
         } else {
             removeReplaced(stacks.replacedIds());
+            if (!plan.isRehearsal() && !plan.unsaved().isEmpty()) {
+                throw new IOException("the cluster is restored, but these projects have no backup, and are not back: "
+                        + String.join(", ", plan.unsaved()));
+            }
             console.say(
                     plan.isRehearsal()
                             ? "The apps that a rehearsal can run answer."

@@ -14,6 +14,7 @@ import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
+import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -86,8 +87,9 @@ final class LostNodeRestore {
      * What is restored.
      *
      * @param apps selects stacks and single services by name
+     * @param ofProjects the volumes of protected projects, which return with those
      */
-    record Scope(Occasion occasion, Predicate<String> apps, Predicate<VolumeDetails> volumes) {
+    record Scope(Occasion occasion, Predicate<String> apps, Predicate<VolumeDetails> volumes, Set<String> ofProjects) {
         /** Leaves out the volumes that only other apps use. */
         static Scope ofRestore(ApiClient api, RecoveryPlan plan) throws IOException {
             Set<String> services = api.call(AppRoutes.LIST.at()).stream()
@@ -97,12 +99,16 @@ final class LostNodeRestore {
             return new Scope(
                     plan.isRehearsal() ? Occasion.REHEARSAL : Occasion.RESTORE,
                     plan::includes,
-                    volume -> services.isEmpty() || !services.containsAll(volume.services()));
+                    volume -> services.isEmpty() || !services.containsAll(volume.services()),
+                    plan.backup().state().volumes().values().stream()
+                            .filter(SurvivorPlan::isOfProject)
+                            .map(VolumeRecord::getName)
+                            .collect(Collectors.toSet()));
         }
 
         /** @param volumes those whose backup is newer than any copy */
         static Scope ofTakeover(Predicate<String> apps, Set<String> volumes) {
-            return new Scope(Occasion.TAKEOVER, apps, volume -> volumes.contains(volume.name()));
+            return new Scope(Occasion.TAKEOVER, apps, volume -> volumes.contains(volume.name()), Set.of());
         }
     }
 
@@ -152,7 +158,9 @@ final class LostNodeRestore {
         Set<String> awaited = new TreeSet<>();
         for (Member lost : nodes) {
             List<VolumeDetails> owned = volumes.stream()
-                    .filter(volume -> isPinned(volume) && volume.ownerId().equals(lost.id()))
+                    .filter(volume -> isPinned(volume)
+                            && volume.ownerId().equals(lost.id())
+                            && !scope.ofProjects().contains(volume.name()))
                     .toList();
             boolean needed = !owned.isEmpty()
                     || !(scope.occasion() == Occasion.TAKEOVER || lost.labels().isEmpty());

@@ -4,6 +4,7 @@ import io.skep.apitypes.backup.SurvivorStatus;
 import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
 import io.skep.backup.file.StateBackup;
 import io.skep.common.Times;
+import io.skep.common.container.SavedApps;
 import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -166,6 +167,20 @@ public final class SurvivorPlan {
                                 state, project.toBuilder().setNodeId(nodeId).build()));
     }
 
+    /** Returns the lost nodes' backups of stacks' host paths that have no record, unless this node has its own. */
+    List<ProjectBackup> otherDataOfStacks() {
+        List<ProjectBackup> all = backup.cluster().getBackups().getProjectsList().stream()
+                .filter(saved -> SavedApps.isStack(saved.getName()) && !saved.getGone() && saved.getDataCount() > 0)
+                .toList();
+        return all.stream()
+                .filter(saved -> isLost(saved.getNodeId())
+                        && includes(SavedApps.appName(saved.getName()))
+                        && all.stream()
+                                .noneMatch(own -> own.getNodeId().equals(nodeId)
+                                        && own.getName().equals(saved.getName())))
+                .toList();
+    }
+
     /** Returns the time of the last backup of a volume, or of its project. */
     private Optional<Instant> savedAt(VolumeRecord volume) {
         return isOfProject(volume)
@@ -262,7 +277,9 @@ public final class SurvivorPlan {
     }
 
     public boolean movesData() {
-        return !parts(Source.COPY).isEmpty() || !parts(Source.BACKUP).isEmpty();
+        return !parts(Source.COPY).isEmpty()
+                || !parts(Source.BACKUP).isEmpty()
+                || !otherDataOfStacks().isEmpty();
     }
 
     /** Returns the apps that stay down, because some of their data does not return. */
@@ -318,6 +335,15 @@ public final class SurvivorPlan {
                 .distinct()
                 .sorted(Comparator.comparing(List<String>::getFirst))
                 .forEach(rows::add);
+        for (ProjectBackup saved : otherDataOfStacks()) {
+            Part part = new Part(
+                    Set.of(SavedApps.appName(saved.getName())),
+                    List.of(),
+                    Source.BACKUP,
+                    "",
+                    Times.of(saved.getOutcome().getSucceededAt()));
+            saved.getDataList().forEach(data -> rows.add(row(part, data.getSource(), "")));
+        }
         List<String> heading = new ArrayList<>();
         if (!status.manager()) {
             heading.add("The cluster state is from " + backup.createdAt() + "; later changes are lost.");

@@ -1,5 +1,6 @@
 package io.skep.provision.recover;
 
+import com.google.common.collect.Maps;
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.apitypes.backup.SurvivorStatus;
@@ -66,7 +67,9 @@ public final class SurvivorRecovery {
         if (named != null) {
             loadFromRepository(named);
         }
-        useCopies(timeout);
+        AppAnswers.awaitReady(api, survivor.nodeId(), timeout);
+        restoreOtherDataOfStacks(existing);
+        useCopies();
         if (plan.hasRepository()) {
             if (named == null) {
                 loadFromRepository(null);
@@ -103,8 +106,19 @@ public final class SurvivorRecovery {
         }
     }
 
-    private void useCopies(Duration timeout) throws IOException, InterruptedException {
-        AppAnswers.awaitReady(api, survivor.nodeId(), timeout);
+    /** Before their volumes, with which their tasks start. A failure must not keep the other apps down. */
+    private void restoreOtherDataOfStacks(ExistingData existing) throws IOException, InterruptedException {
+        try {
+            var _ = new ProjectRecovery(api, console, existing, null, failures)
+                    .run(Maps.toMap(plan.otherDataOfStacks(), _ -> survivor.nodeId()));
+        } catch (ApiExchange.UnreachableException e) {
+            throw e;
+        } catch (IOException e) {
+            failures.put("host paths", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void useCopies() throws IOException, InterruptedException {
         for (Part part : plan.parts(Source.COPY)) {
             String volume = part.volumes().getFirst().getName();
             try {

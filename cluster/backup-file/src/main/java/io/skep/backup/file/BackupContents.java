@@ -1,6 +1,7 @@
 package io.skep.backup.file;
 
 import com.google.protobuf.Message;
+import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -46,6 +48,10 @@ public final class BackupContents {
                 Kind.VOLUME,
                 VolumeRecord::getName,
                 volume -> List.of(volume.getUid(), volume.getNodeId(), volume.getGeneration()));
+        items.removeIf(item -> item.kind().equals(Kind.VOLUME.toString())
+                && Optional.ofNullable(state.volumes().get(item.name()))
+                        .filter(volume -> StackLabels.isProject(volume.getStack()))
+                        .isPresent());
         add(items, state, Kind.REGISTRY_IMAGE, image -> image.getId(), image -> image.getDigest());
         items.removeIf(item -> item.kind().equals(Kind.REGISTRY_IMAGE.toString()) && RegistryNames.isDigest(item.id()));
         Cluster cluster = state.cluster();

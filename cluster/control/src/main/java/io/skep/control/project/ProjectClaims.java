@@ -1,5 +1,6 @@
 package io.skep.control.project;
 
+import io.skep.common.container.SavedApps;
 import io.skep.common.label.StackLabels;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.mount.ProtectedMounts;
@@ -31,7 +32,7 @@ public final class ProjectClaims {
     public static List<ProjectClaim> on(ClusterState state, String nodeId) {
         Map<String, ProjectClaim> claims = new TreeMap<>();
         for (ProjectBackup backup : ProjectBackups.all(state)) {
-            if (backup.containsFormerNodes(nodeId)) {
+            if (SavedApps.isProject(backup.getName()) && backup.containsFormerNodes(nodeId)) {
                 claims.put(
                         backup.getName(),
                         away(state, backup.getName(), backup.getNodeId(), false)

@@ -145,7 +145,7 @@ final class ProjectSaver {
 
     private void addProbes(DataUser user, ProjectRecipe.Builder recipe) {
         ProjectRecipe.Ports ports = recipe.getListeningMap().get(user.record().getId());
-        if (ports != null) {
+        if (ports != null && !Readiness.servesOthers(engine, user.record())) {
             String label =
                     order.getProbesOrDefault(user.service(), user.labels().getOrDefault(SkepLabel.PROBE.key(), ""));
             recipe.putListening(

@@ -2,6 +2,7 @@ package io.skep.operations.project;
 
 import io.skep.control.network.proxy.ProbeLabel;
 import io.skep.engine.Engine;
+import io.skep.engine.gate.HeldData;
 import io.skep.engine.project.LocalProject;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerState;
@@ -51,6 +52,14 @@ final class Readiness {
                 .sorted()
                 .limit(PORTS_MAX)
                 .toList();
+    }
+
+    /** Returns whether another app has joined its network namespace, as behind a VPN. The ports may be that app's. */
+    static boolean servesOthers(Engine engine, ContainerRecord record) {
+        return engine.containers()
+                        .find(other -> other.getHostConfig().getNetworkMode().equals("container:" + record.getId())
+                                && !HeldData.projectOf(other).equals(HeldData.projectOf(record)))
+                != null;
     }
 
     private static Set<Integer> listening(ContainerRecord record) {

@@ -73,7 +73,10 @@ final class RecipeObjects {
                 recipe.putListening(
                         record.getId(),
                         ProjectRecipe.Ports.newBuilder()
-                                .addAllTcp(Readiness.servicePorts(record))
+                                .addAllTcp(
+                                        Readiness.servesOthers(engine, record)
+                                                ? List.of()
+                                                : Readiness.servicePorts(record))
                                 .build());
             }
         }

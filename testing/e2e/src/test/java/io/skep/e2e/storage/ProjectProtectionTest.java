@@ -115,6 +115,10 @@ final class ProjectProtectionTest {
         machines.swarm.join(standby, "worker");
         deployNotes(home, home);
         String repository = " --repository $PWD/../repository --password-file ../password";
+        sh(home, """
+                mkdir settings; printf saved >settings/index.html
+                docker service create --quiet --name wiki --publish 8083:80 --constraint node.role==manager --stop-signal KILL \\
+                  --mount type=bind,source=$PWD/settings,target=/www --no-resolve-image bb:1 httpd -f -h /www""");
         sh(
                 home,
                 "skep app policy " + home.name() + " approved; skep backup configure" + repository
@@ -123,14 +127,17 @@ final class ProjectProtectionTest {
         home.disconnect();
 
         assertThat(sh(standby, "skep recover --yes --node-is-off" + repository))
-                .containsPattern("notes +all of it +backup");
+                .containsPattern("notes +all of it +backup")
+                .containsPattern("wiki +\\S+/settings +backup");
         assertHas(standby, "first");
+        standby.awaitPage("8083", "saved");
         assertThat(sh(standby, "skep app policy " + standby.name() + " approved; skep backup run 2>&1"))
                 .contains("so its last backup stays");
         assertThat(refusal(home, "skep backup run")).contains("another node took over from this manager");
 
         home.reconnect();
-        Await.untilPrintsOnly(() -> home.docker("ps", "--all", "--quiet"), "");
+        Await.untilPrintsOnly(() -> home.docker("ps", "--all", "--quiet", "--filter=name=notes"), "");
+        Await.untilPrintsOnly(() -> home.docker("ps", "--quiet"), "");
         assertThat(refusal(home, "cd notes; compose up -d")).contains("is on node " + standby.name());
         sh(home, "skep app restore --release notes; cd notes; compose up -d");
         home.awaitPage("8081", "unsaved");
@@ -172,9 +179,10 @@ final class ProjectProtectionTest {
         machines.swarm.init(standby);
         machines.swarm.join(home, "worker");
         deployNotes(standby, home);
-        sh(
-                home,
-                "docker run --detach --name helper --restart always --stop-signal KILL --network container:notes-web-1 bb:1 sleep 1d");
+        sh(home, """
+                docker run --detach --name helper --restart always --stop-signal KILL --network container:notes-web-1 \\
+                  --volume $PWD/notes/files/sync:/sync bb:1 sleep 1d
+                docker exec helper sh -c 'echo synced >/sync/file; sync'""");
         Await.untilPrints(() -> standby.skep("app", "ls"), "helper");
         sh(standby, "skep app protect notes -y; skep app protect helper -y");
         copyNow(standby);
@@ -182,6 +190,8 @@ final class ProjectProtectionTest {
         machines.powerOff(home);
         Await.untilContains(() -> machines.swarm.node(standby, home), "Down");
         sh(standby, "skep recover --yes --node-is-off");
+        assertHas(standby, "first");
+        assertThat(sh(standby, "docker exec helper cat /sync/file")).isEqualTo("synced");
         assertThat(sh(standby, "docker exec helper wget -qO- 127.0.0.1")).isEqualTo("first");
         write(standby, "away");
 
@@ -195,6 +205,32 @@ final class ProjectProtectionTest {
         assertHas(reinstalled, "away");
         Await.untilPrintsOnly(() -> reinstalled.docker("exec", "helper", "wget", "-qO-", "127.0.0.1"), "away");
         assertThat(sh(reinstalled, "cd notes; compose up -d")).doesNotContain("Recreate");
+    }
+
+    @Test
+    void anEmptyHostRecoversAProtectedProjectAndOneThatServesItsPort() throws IOException {
+        List<LabHost> hosts = machines.start(3);
+        LabHost home = hosts.get(0);
+        LabHost standby = hosts.get(1);
+        LabHost empty = hosts.get(2);
+        machines.swarm.init(home);
+        machines.swarm.join(standby, "worker");
+        deployNotes(home, home);
+        String run = "docker run --detach --restart always --stop-signal KILL --name ";
+        sh(home, run + "vpn --publish 8082:82 bb:1 sleep 1d");
+        sh(home, "mkdir torrent; printf queue >torrent/index.html");
+        sh(home, run + "torrent --network container:vpn --volume $PWD/torrent:/www bb:1 httpd -f -p 82 -h /www");
+        home.awaitPage("8082", "queue");
+        String repository = " --repository $PWD/../repository --password-file ../password";
+        sh(home, "skep backup configure" + repository + "; skep app protect notes -y; skep backup run");
+
+        machines.powerOff(home);
+        machines.powerOff(standby);
+        assertThat(sh(empty, "skep recover --yes --wait-for-workers 0s" + repository))
+                .contains("All apps in the backup answer")
+                .doesNotContain("WARNING", "project.notes");
+        assertHas(empty, "first");
+        empty.awaitPage("8082", "queue");
     }
 
     /** Returns a manager without containers, the project's node, and a third one. */

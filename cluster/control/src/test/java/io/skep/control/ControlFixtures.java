@@ -1,10 +1,10 @@
 package io.skep.control;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Annotations;
 import io.skep.wire.Certificate;
@@ -101,7 +101,7 @@ public final class ControlFixtures {
     /** Turns a node into one that runs this release. */
     public static Node.Builder runningSkep(Node.Builder node) {
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node;

@@ -7,10 +7,10 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.stack.DeploymentProgress.PortConflict;
 import io.skep.apitypes.status.Explanation;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.status.explain.Explainer;
 import io.skep.control.status.explain.UnservedPorts;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
 import io.skep.wire.Network;
@@ -34,7 +34,7 @@ class HostAwarenessTest {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
                 .setHostname(id)
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .addAllRoutes(List.of(routes))
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "0.1.0");

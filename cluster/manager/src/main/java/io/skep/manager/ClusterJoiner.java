@@ -1,6 +1,7 @@
 package io.skep.manager;
 
 import io.skep.certs.swarm.NodeIdentity;
+import io.skep.common.SupportedReleases;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ManagerSettings.Start;
 import io.skep.manager.leader.CommandRouter;
@@ -10,7 +11,6 @@ import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.store.Consensus.Leadership;
 import io.skep.store.Consensus.LeadershipListener;
 import io.skep.store.Consensus.Member;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangeManager;
 import io.skep.wire.Command;
 import io.skep.wire.LeaderGrpc;
@@ -104,7 +104,7 @@ final class ClusterJoiner implements LeadershipListener, AutoCloseable {
                 .setRequestId(ports.ids().nextId())
                 .setChangeManager(ChangeManager.newBuilder()
                         .setNodeId(ports.consensus().selfId())
-                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .setFeatureLevel(SupportedReleases.LEVEL)
                         .setAddress(address))
                 .build();
     }

@@ -16,9 +16,9 @@ import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.TrustRoot;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.manager.rpc.SkepNodeMetadata;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.AssignmentsRequest;
 import io.skep.wire.CAGrpc;
@@ -306,7 +306,7 @@ public final class FakeDockerWorker implements AutoCloseable {
                                 .setType("Network")
                                 .setName("overlay"))
                         .putAllLabels(engineLabels))
-                .setFeatureLevel(engineLabels.isEmpty() ? 0 : FeatureLevel.CURRENT)
+                .setFeatureLevel(engineLabels.isEmpty() ? 0 : SupportedReleases.LEVEL)
                 .setAnswersNames(answersNames)
                 .build();
     }

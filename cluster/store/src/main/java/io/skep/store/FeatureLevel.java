@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
  * data stops there.
  */
 public final class FeatureLevel {
-    /** The level of this release. */
-    public static final int CURRENT = SupportedReleases.LEVEL;
 
     /** Earlier formats have no mark in the log or the snapshot. */
     static final int FIRST_MARKED = 3;
@@ -30,7 +28,7 @@ public final class FeatureLevel {
 
     /** Returns the error for data that a newer release wrote. */
     public static String tooNewMessage(int level) {
-        return "the cluster uses feature level " + level + ", but this version of Skep supports only level " + CURRENT
-                + "; install the newer version again";
+        return "the cluster uses feature level " + level + ", but this version of Skep supports only level "
+                + SupportedReleases.LEVEL + "; install the newer version again";
     }
 }

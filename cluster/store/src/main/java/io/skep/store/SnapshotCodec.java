@@ -2,6 +2,7 @@ package io.skep.store;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
+import io.skep.common.SupportedReleases;
 import io.skep.wire.LogChange;
 import io.skep.wire.Meta;
 import io.skep.wire.RequestOutcome;
@@ -81,7 +82,7 @@ final class SnapshotCodec {
         if (header == null) {
             throw new EOFException("the snapshot is empty");
         }
-        if (header.getFormat() > FeatureLevel.CURRENT) {
+        if (header.getFormat() > SupportedReleases.LEVEL) {
             throw new IOException(FeatureLevel.tooNewMessage(header.getFormat()));
         }
         if (header.getFormat() != FORMAT && header.getFormat() < FeatureLevel.FIRST_MARKED) {

@@ -2,6 +2,7 @@ package io.skep.store;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
+import io.skep.common.SupportedReleases;
 import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.LogChange;
@@ -251,7 +252,7 @@ public final class Transaction {
                             Kind.of(change.getRemoval().getKind()),
                             change.getRemoval().getId());
                 case FEATURE_LEVEL -> {
-                    if (change.getFeatureLevel() > FeatureLevel.CURRENT) {
+                    if (change.getFeatureLevel() > SupportedReleases.LEVEL) {
                         throw new IllegalStateException(FeatureLevel.tooNewMessage(change.getFeatureLevel()));
                     }
                 }

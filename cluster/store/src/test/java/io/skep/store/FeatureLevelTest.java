@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.SupportedReleases;
 import io.skep.wire.Cluster;
 import io.skep.wire.LogEntry;
 import java.io.ByteArrayInputStream;
@@ -39,7 +40,7 @@ final class FeatureLevelTest {
 
     @Test
     void theLevelInUseSurvivesLogAndSnapshot() throws IOException {
-        for (int level = 1; level <= FeatureLevel.CURRENT; level++) {
+        for (int level = 1; level <= SupportedReleases.LEVEL; level++) {
             assertThat(FeatureLevel.inUse(replayed(level).state())).isEqualTo(level);
             assertThat(FeatureLevel.inUse(restored(level))).isEqualTo(level);
         }
@@ -47,7 +48,7 @@ final class FeatureLevelTest {
 
     @Test
     void rejectsDataOfNewerLevel() {
-        int newer = FeatureLevel.CURRENT + 1;
+        int newer = SupportedReleases.LEVEL + 1;
 
         assertThatThrownBy(() -> replayed(newer)).hasMessageContaining("the cluster uses feature level " + newer);
         assertThatThrownBy(() -> restored(newer)).hasMessageContaining("the cluster uses feature level " + newer);

@@ -3,6 +3,7 @@ package io.skep.api;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.BlockingClientCall;
 import io.skep.api.json.EnumNames;
+import io.skep.common.SupportedReleases;
 import io.skep.common.Times;
 import io.skep.control.ControlLoop;
 import io.skep.control.model.CommandException;
@@ -12,7 +13,6 @@ import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Event;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Store;
 import io.skep.store.Transaction;
@@ -131,7 +131,7 @@ public final class FakeCluster implements ClusterAccess, AutoCloseable {
                         .setManagerId(MANAGER_ID)
                         .setDescription(NodeDescription.newBuilder()
                                 .setHostname(hostname)
-                                .setFeatureLevel(FeatureLevel.CURRENT)
+                                .setFeatureLevel(SupportedReleases.LEVEL)
                                 .setPlatform(
                                         Platform.newBuilder().setOs("linux").setArchitecture("x86_64"))
                                 .setResources(Resources.newBuilder()

@@ -9,8 +9,8 @@ import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.certs.swarm.UnlockKey;
+import io.skep.common.SupportedReleases;
 import io.skep.node.SwarmNode.InitRequest;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.CAConfig;
 import io.skep.wire.Certificate;
 import io.skep.wire.Cluster;
@@ -103,7 +103,7 @@ record ClusterBootstrap(
                 .setRole(NodeRole.MANAGER)
                 // The ingress network gets its subnet before this node's agent registers.
                 .setDescription(NodeDescription.newBuilder()
-                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .setFeatureLevel(SupportedReleases.LEVEL)
                         .addAllRoutes(HostRoutes.read()))
                 .setVXLANUDPPort(dataPathPort)
                 .setSpec(NodeSpec.newBuilder()

@@ -1,6 +1,7 @@
 package io.skep.node;
 
 import io.skep.certs.PrivateFiles;
+import io.skep.common.SupportedReleases;
 import io.skep.store.FeatureLevel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +23,7 @@ public final class FeatureLevelFile {
     /** Fails if this release is too old for the cluster. */
     public void requireSupported() throws IOException {
         int level = read();
-        if (level > FeatureLevel.CURRENT) {
+        if (level > SupportedReleases.LEVEL) {
             throw new IOException(FeatureLevel.tooNewMessage(level));
         }
     }

@@ -2,12 +2,12 @@ package io.skep.node;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
+import io.skep.common.SupportedReleases;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.status.explain.ClusterConditions;
 import io.skep.linux.SearchPath;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.ReplicaEncryption;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ final class HostReport {
 
     static NodeDescription.Builder addTo(NodeDescription.Builder description, NodeConditions conditions) {
         return description
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .setTaskLimit(TaskLimit.ofHeap(Runtime.getRuntime().maxMemory()))
                 .setEncryptsReplicas(encryptsReplicas())
                 .setRebootReason(RebootCheck.reason(Path.of("/"), System.getProperty("os.version", "")))

@@ -9,6 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.BlockingClientCall;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.command.RegistryCommands;
 import io.skep.control.model.CommandException;
@@ -16,7 +17,6 @@ import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Consensus.Member;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Command;
@@ -71,7 +71,7 @@ public final class InMemoryCluster implements ClusterAccess {
         node.getStatusBuilder().setState(NodeStatus.State.READY);
         node.getDescriptionBuilder()
                 .setHostname(id)
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "test");
         put(Kind.NODE, node.build());

@@ -3,6 +3,7 @@ package io.skep.backup.file;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.SupportedReleases;
 import io.skep.common.Times;
 import io.skep.common.text.ByteSizes;
 import io.skep.store.ClusterState;
@@ -94,9 +95,9 @@ public record StateBackup(BackupHeader header, ClusterState state) {
         try {
             InputStream in = new BufferedInputStream(new GZIPInputStream(content));
             BackupHeader header = BackupHeader.parseDelimitedFrom(in);
-            if (header != null && header.getFeatureLevel() > FeatureLevel.CURRENT) {
+            if (header != null && header.getFeatureLevel() > SupportedReleases.LEVEL) {
                 throw new IOException("the backup has a newer format: it uses feature level " + header.getFeatureLevel()
-                        + ", and this version of Skep supports level " + FeatureLevel.CURRENT + "; upgrade Skep");
+                        + ", and this version of Skep supports level " + SupportedReleases.LEVEL + "; upgrade Skep");
             }
             ClusterState state = StateExport.read(in);
             // The last read verifies gzip's checksum.

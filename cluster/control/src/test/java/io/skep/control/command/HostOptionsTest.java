@@ -3,13 +3,13 @@ package io.skep.control.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.status.Explanation;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.HostOptionLabel;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.status.explain.Explainer;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.GlobalJob;
 import io.skep.wire.GlobalService;
@@ -41,7 +41,7 @@ class HostOptionsTest {
     private static Node skep(String id, String... devices) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         node.getDescriptionBuilder().getDevicesBuilder().addAllNames(List.of(devices));

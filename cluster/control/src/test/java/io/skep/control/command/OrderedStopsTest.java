@@ -2,10 +2,10 @@ package io.skep.control.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ChangeServices;
 import io.skep.wire.Command;
@@ -34,7 +34,7 @@ final class OrderedStopsTest {
         RegisterNode.Builder node = RegisterNode.newBuilder()
                 .setNodeId("a")
                 .setManagerId("m")
-                .setDescription(ControlFixtures.description("a").setFeatureLevel(FeatureLevel.CURRENT));
+                .setDescription(ControlFixtures.description("a").setFeatureLevel(SupportedReleases.LEVEL));
         assertThat(cluster.rejection(Command.newBuilder().setRegisterNode(node)))
                 .isNull();
         create("db", "");

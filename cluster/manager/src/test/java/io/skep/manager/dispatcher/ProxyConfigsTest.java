@@ -2,9 +2,9 @@ package io.skep.manager.dispatcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -73,7 +73,7 @@ final class ProxyConfigsTest {
         node.getDescriptionBuilder()
                 .setHostname(name)
                 .addAddresses("192.0.2.5")
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "test");
         return transaction.put(Kind.NODE, node.build());

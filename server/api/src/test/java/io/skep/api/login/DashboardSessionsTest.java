@@ -18,6 +18,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.SupportedReleases;
 import io.skep.common.Times;
 import io.skep.common.json.JsonView;
 import io.skep.control.access.login.AppLogins;
@@ -27,7 +28,6 @@ import io.skep.control.access.login.DashboardSite;
 import io.skep.control.access.login.LoginUses;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.DashboardLogin;
@@ -86,7 +86,7 @@ class DashboardSessionsTest {
 
     private static Node upgraded(Node node) {
         return node.toBuilder()
-                .setDescription(node.getDescription().toBuilder().setFeatureLevel(FeatureLevel.CURRENT))
+                .setDescription(node.getDescription().toBuilder().setFeatureLevel(SupportedReleases.LEVEL))
                 .build();
     }
 

@@ -17,11 +17,11 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.SupportedReleases;
 import io.skep.control.command.NotificationCommands;
 import io.skep.control.status.notification.NotificationText;
 import io.skep.linux.HostCertificates;
 import io.skep.notify.NotificationSender;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Node;
@@ -67,7 +67,7 @@ class NotificationEndpointsTest {
         cluster.submit(transaction -> {
             Node.Builder manager =
                     Objects.requireNonNull(transaction.state().nodes().get(FakeCluster.MANAGER_ID)).toBuilder();
-            manager.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT);
+            manager.getDescriptionBuilder().setFeatureLevel(SupportedReleases.LEVEL);
             transaction.put(Kind.NODE, manager.build());
         });
         router = Routes.of(ApiServerTest.engine(directory), node, new EventBuffer(), null);

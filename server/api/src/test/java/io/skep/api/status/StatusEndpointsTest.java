@@ -11,12 +11,12 @@ import io.skep.api.Routes;
 import io.skep.api.http.Reply;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.SupportedReleases;
 import io.skep.common.Times;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.node.SwarmNode.LocalState;
 import io.skep.node.SwarmNode.Status;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -77,7 +77,7 @@ class StatusEndpointsTest {
     private void addNode(String name, Consumer<Node.Builder> edit) {
         Node.Builder added = Node.newBuilder().setId(name + "-id");
         added.getStatusBuilder().setState(NodeStatus.State.READY);
-        added.getDescriptionBuilder().setHostname(name).setFeatureLevel(FeatureLevel.CURRENT);
+        added.getDescriptionBuilder().setHostname(name).setFeatureLevel(SupportedReleases.LEVEL);
         added.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
         edit.accept(added);
         cluster.submit(transaction -> transaction.put(Kind.NODE, added.build()));

@@ -9,6 +9,7 @@ import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerTransport;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.common.NodeCondition;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.manager.ControlPlane;
@@ -27,7 +28,6 @@ import io.skep.simulation.environment.SimulatedServer;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.invariants.CheckedStateMachine;
 import io.skep.simulation.workload.SpecGenerator;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Store;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.EngineDescription;
@@ -429,7 +429,7 @@ final class SimulatedNode {
     NodeDescription description() {
         return NodeDescription.newBuilder()
                 .setHostname(name())
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .addAllConditions(
                         outageReported
                                 ? List.of(NodeConditionReport.newBuilder()

@@ -1,5 +1,6 @@
 package io.skep.simulation.cluster;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlLoop;
 import io.skep.simulation.environment.LogCapture;
@@ -7,7 +8,6 @@ import io.skep.simulation.environment.SimulatedIds;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Cluster;
@@ -37,7 +37,9 @@ final class SteppedLeader {
         Transaction transaction = new Transaction(ClusterState.empty(), now);
         transaction.put(
                 Kind.CLUSTER,
-                cluster.setId("cluster").setFeatureLevel(FeatureLevel.CURRENT).build());
+                cluster.setId("cluster")
+                        .setFeatureLevel(SupportedReleases.LEVEL)
+                        .build());
         nodes.forEach(node -> transaction.put(Kind.NODE, node));
         this.ids = new SimulatedIds(random);
         this.state = transaction.commit();
@@ -51,7 +53,7 @@ final class SteppedLeader {
         node.getStatusBuilder().setState(NodeStatus.State.READY).setAddr("address-" + id);
         node.getDescriptionBuilder()
                 .setHostname(id)
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();

@@ -3,6 +3,7 @@ package io.skep.control.data.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -17,7 +18,6 @@ import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.DumpFailure;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
@@ -65,7 +65,7 @@ final class VolumeJobsTest {
     private static Node.Builder skep(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node;

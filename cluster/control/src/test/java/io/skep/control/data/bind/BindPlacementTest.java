@@ -2,13 +2,13 @@ package io.skep.control.data.bind;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.MountLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.model.TaskStates;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.Mount;
@@ -37,7 +37,7 @@ final class BindPlacementTest {
 
     private static Node node(String id) {
         Node.Builder node = ControlFixtures.node(id);
-        node.getDescriptionBuilder().setFeatureLevel(id.equals("c") ? 0 : FeatureLevel.CURRENT);
+        node.getDescriptionBuilder().setFeatureLevel(id.equals("c") ? 0 : SupportedReleases.LEVEL);
         if (!id.equals("c")) {
             node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
         }

@@ -3,6 +3,7 @@ package io.skep.control.data.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -13,7 +14,6 @@ import io.skep.control.data.pin.VolumeWarnings;
 import io.skep.control.data.volume.AnonymousVolumes;
 import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.data.volume.VolumeRecords;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
@@ -44,7 +44,7 @@ final class BackupMountsTest {
     private static Node node(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();

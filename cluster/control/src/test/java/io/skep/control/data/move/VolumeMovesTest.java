@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.Explanation;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -15,7 +16,6 @@ import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.status.explain.ClusterStatus;
 import io.skep.control.status.explain.Explainer;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.Mount;
@@ -59,7 +59,7 @@ final class VolumeMovesTest {
     private static Node.Builder skep(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node;

@@ -2,13 +2,13 @@ package io.skep.control.data.rename;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.status.explain.DataFindings;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
@@ -40,7 +40,7 @@ final class VolumeRenamesTest {
     private static Node.Builder skep(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node;

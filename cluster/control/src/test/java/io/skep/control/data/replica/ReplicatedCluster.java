@@ -2,6 +2,7 @@ package io.skep.control.data.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
@@ -9,7 +10,6 @@ import io.skep.control.TestCluster;
 import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.Nodes;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
@@ -53,7 +53,7 @@ public final class ReplicatedCluster {
     public static Node.Builder worker(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node;

@@ -2,6 +2,7 @@ package io.skep.control.deployment.update;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
@@ -11,7 +12,6 @@ import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.JudgedTasks;
 import io.skep.control.model.StackUpdates;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeServiceState.Action;
@@ -61,7 +61,7 @@ final class LiveCopyTest {
         cluster.node(
                 "a",
                 node -> node.getDescriptionBuilder()
-                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .setFeatureLevel(SupportedReleases.LEVEL)
                         .getEngineBuilder()
                         .putLabels(SkepLabel.VERSION.key(), "1"));
         run(Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setPolicy(VolumeSettings.Policy.PINNED)));

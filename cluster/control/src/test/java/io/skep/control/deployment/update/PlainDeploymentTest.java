@@ -3,6 +3,7 @@ package io.skep.control.deployment.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
@@ -14,7 +15,6 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.model.TaskStates;
 import io.skep.control.status.explain.StackUpdateFindings;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -61,7 +61,7 @@ final class PlainDeploymentTest {
         cluster.node(
                 "a",
                 node -> node.getDescriptionBuilder()
-                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .setFeatureLevel(SupportedReleases.LEVEL)
                         .getEngineBuilder()
                         .putLabels(SkepLabel.VERSION.key(), "1"));
         deploy(db("app:1"), spec("web", "app:1"));

@@ -2,6 +2,7 @@ package io.skep.control.deployment.update;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
@@ -12,7 +13,6 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
@@ -746,7 +746,7 @@ final class StackHealthTest {
     private static Node node() {
         Node.Builder node = ControlFixtures.node("a").setRole(NodeRole.MANAGER);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();

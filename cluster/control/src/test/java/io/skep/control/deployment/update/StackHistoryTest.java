@@ -7,6 +7,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.NodeCondition;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
@@ -16,7 +17,6 @@ import io.skep.control.deployment.follow.StackDrift;
 import io.skep.control.model.SpecFingerprints;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.status.explain.RecentDeployments;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
@@ -915,7 +915,7 @@ final class StackHistoryTest {
     private static Node.Builder skep(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node;

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
@@ -28,7 +29,6 @@ import io.skep.control.status.explain.RecentDeployments;
 import io.skep.control.status.explain.StackUpdateFindings;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
@@ -955,7 +955,7 @@ final class StackUpdateTest {
     private static Node.Builder skep(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node;

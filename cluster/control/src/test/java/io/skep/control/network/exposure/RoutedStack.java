@@ -2,6 +2,7 @@ package io.skep.control.network.exposure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
@@ -10,7 +11,6 @@ import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.network.proxy.ProxyLabels;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
@@ -41,7 +41,7 @@ final class RoutedStack {
         cluster.node(
                 "a",
                 node -> node.getDescriptionBuilder()
-                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .setFeatureLevel(SupportedReleases.LEVEL)
                         .getEngineBuilder()
                         .putLabels(SkepLabel.VERSION.key(), "1")
                         .addPluginsBuilder()

@@ -3,6 +3,7 @@ package io.skep.control.service.balance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -10,7 +11,6 @@ import io.skep.control.data.mount.VolumeKinds;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.TaskStates;
 import io.skep.control.service.balance.RebalancePlan.Skip;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Command;
@@ -48,7 +48,7 @@ final class RebalancerTest {
     private static Node skep(String id) {
         Node.Builder node = ControlFixtures.node(id);
         node.getDescriptionBuilder()
-                .setFeatureLevel(FeatureLevel.CURRENT)
+                .setFeatureLevel(SupportedReleases.LEVEL)
                 .getEngineBuilder()
                 .putLabels(SkepLabel.VERSION.key(), "1");
         return node.build();
@@ -57,7 +57,9 @@ final class RebalancerTest {
     private void deployOnA(Service.Builder... services) {
         cluster.change(transaction -> transaction.put(
                 Kind.CLUSTER,
-                ControlFixtures.cluster().setFeatureLevel(FeatureLevel.CURRENT).build()));
+                ControlFixtures.cluster()
+                        .setFeatureLevel(SupportedReleases.LEVEL)
+                        .build()));
         Stream.of("b", "c").forEach(id -> cluster.setAvailability(id, NodeSpec.Availability.PAUSE));
         Stream.of(services).forEach(cluster::create);
         cluster.advance(Duration.ofSeconds(10));

@@ -2,11 +2,11 @@ package io.skep.control.service.orchestrator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.status.explain.Explainer;
-import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.GlobalService;
@@ -41,7 +41,7 @@ class StartOrderTest {
     }
 
     private static NodeDescription.Builder skep() {
-        NodeDescription.Builder description = ControlFixtures.description("a").setFeatureLevel(FeatureLevel.CURRENT);
+        NodeDescription.Builder description = ControlFixtures.description("a").setFeatureLevel(SupportedReleases.LEVEL);
         description.getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
         return description;
     }

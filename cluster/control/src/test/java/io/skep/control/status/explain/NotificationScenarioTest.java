@@ -6,6 +6,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
@@ -19,7 +20,6 @@ import io.skep.control.status.notification.ObservedProblem.Handling;
 import io.skep.control.status.notification.ProblemTracker;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.ChangeServiceState;
@@ -62,7 +62,7 @@ class NotificationScenarioTest {
 
     private static Node node(String id) {
         Node.Builder node = ControlFixtures.node(id);
-        node.getDescriptionBuilder().setHostname(id).setFeatureLevel(FeatureLevel.CURRENT);
+        node.getDescriptionBuilder().setHostname(id).setFeatureLevel(SupportedReleases.LEVEL);
         return node.build();
     }
 

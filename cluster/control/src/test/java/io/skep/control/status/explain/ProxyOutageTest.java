@@ -8,6 +8,7 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.AppState;
 import io.skep.apitypes.status.Explanation;
+import io.skep.common.SupportedReleases;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -17,7 +18,6 @@ import io.skep.control.network.proxy.ProbeLabel;
 import io.skep.control.network.proxy.ProbeRing;
 import io.skep.control.network.proxy.RouteProbes;
 import io.skep.store.Consensus.Member;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Doubt;
@@ -270,7 +270,7 @@ class ProxyOutageTest {
                 .forEach((name, address) -> cluster.node(name, node -> {
                     node.getStatusBuilder().setAddr(address);
                     node.getDescriptionBuilder()
-                            .setFeatureLevel(FeatureLevel.CURRENT)
+                            .setFeatureLevel(SupportedReleases.LEVEL)
                             .getEngineBuilder()
                             .putLabels(SkepLabel.VERSION.key(), "0.7.0");
                 }));

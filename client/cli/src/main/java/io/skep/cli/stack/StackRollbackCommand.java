@@ -114,10 +114,16 @@ final class StackRollbackCommand implements Callable<Integer>, MayLoseData {
                         new RollbackPreview(api, stack).plan(active.orElse(null), number, data, abandon);
                 terminal.report(plan);
                 RollbackPreview.lines(plan).forEach(output::print);
-            } else if (abandon || active.isPresent()) {
-                String status = rollback.cancel(abandon);
+                return 0;
+            }
+            Optional<String> ended = abandon
+                    ? Optional.of(rollback.abandon())
+                    : active.isPresent() ? rollback.cancel(active.get().id()) : Optional.empty();
+            if (ended.isPresent()) {
                 output.print(
-                        !abandon && active.orElseThrow().plain() ? done + "." : "Stack " + stack + ": " + status + ".");
+                        !abandon && active.orElseThrow().plain()
+                                ? done + "."
+                                : "Stack " + stack + ": " + ended.get() + ".");
             } else {
                 StackDeployment update = rollback.submit(number, data, logins);
                 if (update != null) {

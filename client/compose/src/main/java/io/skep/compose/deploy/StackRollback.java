@@ -8,6 +8,7 @@ import io.skep.apitypes.stack.StackRollbackRequest;
 import io.skep.common.image.UpdatedImages;
 import io.skep.common.json.JsonView;
 import io.skep.common.volume.OldDataAdvice;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +38,31 @@ public final class StackRollback {
                 .findFirst();
     }
 
-    /** Undoes or abandons the deployment in progress, and returns its status in words. */
-    public String cancel(boolean abandon) throws IOException, InterruptedException {
-        StackDeployment update = api.cancel(stack, abandon);
+    /**
+     * Undoes a deployment that was in progress a moment ago, and returns its status in words.
+     *
+     * @return empty if it has succeeded meanwhile, so that it needs a rollback of its own
+     */
+    public Optional<String> cancel(String deploymentId) throws IOException, InterruptedException {
+        StackDeployment update;
+        try {
+            update = api.cancel(stack, false);
+        } catch (ApiStatusException e) {
+            if (api.deployments(stack).stream()
+                    .anyMatch(each -> each.id().equals(deploymentId) && each.isIn(Phase.SUCCEEDED))) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+        return Optional.of(follow(update));
+    }
+
+    /** Abandons the deployment in progress, and returns its status in words. */
+    public String abandon() throws IOException, InterruptedException {
+        return follow(api.cancel(stack, true));
+    }
+
+    private String follow(StackDeployment update) throws IOException, InterruptedException {
         StackDeployment ended = waiting.detach() ? update : watch(update).awaitEnd();
         api.withoutConfirmed(ended.notes()).forEach(progress);
         if (ended.plain()

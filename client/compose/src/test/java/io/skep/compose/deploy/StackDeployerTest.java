@@ -373,9 +373,20 @@ class StackDeployerTest {
         daemon.respond("/skep/stacks/app/cancel", "{ID: u1, Status: stopping}");
         ends("rolled_back", "");
 
-        assertThat(rollback(false).cancel(false)).isEqualTo("rolled_back");
-        assertThat(rollback(true).cancel(true)).isEqualTo("stopping");
+        assertThat(rollback(false).cancel("u1")).contains("rolled_back");
+        assertThat(rollback(true).abandon()).isEqualTo("stopping");
         assertThat(daemon.changes())
                 .containsExactly("POST /skep/stacks/app/cancel", "POST /skep/stacks/app/cancel?abandon=true");
+    }
+
+    @Test
+    void aDeploymentThatHasJustSucceededIsNotCanceled() throws Exception {
+        daemon.respond("/skep/stacks/app/cancel", 409, "{message: no update}");
+        daemon.respond("/skep/stack-updates", "[{ID: u1, Phase: succeeded}, {ID: u2, Phase: failed}]");
+
+        assertThat(rollback(false).cancel("u1")).isEmpty();
+        assertThatExceptionOfType(IOException.class)
+                .isThrownBy(() -> rollback(false).cancel("u2"))
+                .withMessageContaining("no update");
     }
 }

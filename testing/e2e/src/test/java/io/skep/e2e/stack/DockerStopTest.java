@@ -46,6 +46,7 @@ class DockerStopTest {
             host.load(lab.image());
         }
         swarm.init(manager);
+        manager.acceptMissingSafeguards();
         swarm.join(worker, "worker");
     }
 

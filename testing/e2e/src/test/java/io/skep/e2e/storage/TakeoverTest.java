@@ -188,9 +188,10 @@ final class TakeoverTest {
     private void assertYields(String newerFile) {
         Await.untilPrints(() -> standby.skep("status", "--all"), "newer than the copy that took over: " + newerFile);
         assertThat(home.docker("ps", "--quiet").expect()).isEmpty();
-        assertThat(home.docker("info", "--format={{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}")
-                        .expect())
-                .isEqualTo("active false");
+        // Its agent reports to the survivor while its own manager is still stopping.
+        Await.untilPrintsOnly(
+                () -> home.docker("info", "--format={{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}"),
+                "active false");
         assertThat(swarm.nodes(standby)).hasSize(2);
         assertThat(sh(home, "ls $(docker info --format '{{.DockerRootDir}}')/backups/*.before-takeover")
                         .expect())

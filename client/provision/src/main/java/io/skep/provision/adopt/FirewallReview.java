@@ -53,12 +53,14 @@ final class FirewallReview {
      * Whether IPv6 clients may be forwarded to containers. A Docker without ip6tables proxies them instead, so the
      * host's input rules apply to them, and forwarding would bypass those.
      */
-    boolean allowsIpv6Nat() {
+    private boolean allowsIpv6Nat() {
         return ip6tables.contains("\n:DOCKER ") || !filtersIpv6Input;
     }
 
-    /** Checks a project that becomes a stack. {@code ipv6Nat} is whether its IPv6 bridges will forward IPv6 clients. */
-    List<Finding> findings(DockerSnapshot docker, List<NetworkMapping.Step> steps, boolean ipv6Nat) {
+    /**
+     * Checks a project that becomes a stack. Its IPv6 bridges go on forwarding IPv6 clients, as this engine does now.
+     */
+    List<Finding> findings(DockerSnapshot docker, List<NetworkMapping.Step> steps) {
         List<Finding> findings = new ArrayList<>();
         List<String> outdated = Stream.of(iptables, ip6tables)
                 .flatMap(saved -> userRules(saved).stream())
@@ -77,7 +79,7 @@ final class FirewallReview {
                     .filter(step -> step.network().endpoint(container).has())
                     .toList();
             findings.addAll(otherFamily(container));
-            if ((hasIpv6 || hasIpv6Address(container)) && bindsIpv6(container) && !(ipv6Nat && routesIpv6(networks))) {
+            if ((hasIpv6 || hasIpv6Address(container)) && bindsIpv6(container) && !routesIpv6(networks)) {
                 relayed.add(name);
             }
         }

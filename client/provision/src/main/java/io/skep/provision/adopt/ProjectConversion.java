@@ -170,7 +170,7 @@ public final class ProjectConversion {
         progress.status(name, "recording which ports respond");
         List<AppProbe> responding = AppCheck.respondingPorts(
                 shell, plan.project().alone(), site.swarm().address());
-        return ProjectConversionJournal.begin(plan.project(), plan.stacks(), plan.ipv6Nat(), responding)
+        return ProjectConversionJournal.begin(plan.project(), plan.stacks(), responding)
                 .store(shell, Phase.SWITCHING);
     }
 

@@ -41,8 +41,7 @@ record ProjectConversionJournal(String name, JsonView json) {
     }
 
     /** Parses its own text, so that the first run sees the same values as one that resumes. */
-    static ProjectConversionJournal begin(
-            ConvertedProject project, ConvertedStacks stacks, boolean ipv6Nat, List<AppProbe> responding)
+    static ProjectConversionJournal begin(ConvertedProject project, ConvertedStacks stacks, List<AppProbe> responding)
             throws IOException {
         Map<String, Object> fields = Map.of(
                 "Docker",
@@ -50,7 +49,7 @@ record ProjectConversionJournal(String name, JsonView json) {
                 "Saved",
                 stacks.json(),
                 "Ipv6Nat",
-                ipv6Nat,
+                true,
                 "Ports",
                 responding.stream().map(AppProbe::json).toList());
         return new ProjectConversionJournal(

@@ -19,13 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * The plan for turning one project of a Skep node into a stack.
- *
- * @param ipv6Nat whether a bridge with IPv6 forwards IPv6 clients to its tasks
- */
-record ProjectConversionPlan(
-        ConvertedProject project, List<Finding> findings, ConvertedStacks stacks, boolean ipv6Nat) {
+/** The plan for turning one project of a Skep node into a stack. */
+record ProjectConversionPlan(ConvertedProject project, List<Finding> findings, ConvertedStacks stacks) {
     private static final Duration SCRIPT_TIMEOUT = Duration.ofMinutes(1);
 
     /** Less than this is usually PID files and generated configuration. */
@@ -52,8 +47,7 @@ record ProjectConversionPlan(
         DockerSnapshot alone = project.alone();
         findings.addAll(AddressFindings.of(alone, steps));
         FirewallReview firewall = new FirewallReview(host.shell().run(FirewallReview.SCRIPT, Map.of(), SCRIPT_TIMEOUT));
-        boolean ipv6Nat = firewall.allowsIpv6Nat();
-        findings.addAll(firewall.findings(alone, steps, ipv6Nat));
+        findings.addAll(firewall.findings(alone, steps));
         if (!site.local()) {
             findings.addAll(ComposeHostPlan.tunnels(
                     alone, host.shell().run("printf %s \"${1%% *}\"\n", Map.of(), SCRIPT_TIMEOUT)));
@@ -65,8 +59,7 @@ record ProjectConversionPlan(
                         .distinct()
                         .sorted(Comparator.comparing(Finding::severity).reversed())
                         .toList(),
-                stacks,
-                ipv6Nat);
+                stacks);
     }
 
     private static List<Finding> ownFiles(ConvertedProject project, ApiClient engine) throws IOException {

@@ -37,8 +37,7 @@ final class FirewallReviewTest {
                 "\n",
                 (project.isEmpty()
                                 ? host.ofContainers(docker.containers())
-                                : host.findings(
-                                        docker, new NetworkMapping(docker, List.of()).steps(), host.allowsIpv6Nat()))
+                                : host.findings(docker, new NetworkMapping(docker, List.of()).steps()))
                         .stream().map(Finding::message).toList());
     }
 
@@ -65,9 +64,9 @@ final class FirewallReviewTest {
             shop | false | 0.0.0.0   | '' | '' | also opens over IPv6
             shop | true  | ::        | '' | '' | also opens over IPv4
             shop | true  | ''        | '' | '' | ''
-            shop | true  | ''        | :INPUT DROP [0:0];:DOCKER - [0:0] | '' | ''
-            shop | true  | ''        | :INPUT DROP [0:0] | '' | allow list
-            shop | true  | ''        | '' | chain input {; type filter hook input priority 0 | allow list
+            shop | true  | ''        | :INPUT DROP [0:0] | '' | ''
+            ''   | true  | ''        | :INPUT DROP [0:0];:DOCKER - [0:0] | '' | ''
+            ''   | true  | ''        | '' | chain input {; type filter hook input priority 0 | input rules no longer apply
             ''   | true  | ''        | :INPUT DROP [0:0] | '' | input rules no longer apply
             ''   | false | ''        | :INPUT DROP [0:0] | '' | ''
             """)

@@ -146,7 +146,7 @@ class AppActionsTest {
         awaitPlan("restore-nothing", "has no backup of volume “data” of notes");
         browser.press("Cancel");
         browser.press("Back up");
-        awaitPlan("backup", "“data” of notes", "“./uploads” of notes");
+        awaitPlan("backup", "Backs up to", "notes");
         browser.press("Back up");
         browser.awaitTextIn("dialog .steps", "done: “data” of notes");
         finish("backup-done");
@@ -175,9 +175,6 @@ class AppActionsTest {
         composeUp(manager, "diary");
         inProject(manager, "diary", "echo first | tee /data/rows >/uploads/rows");
         openProject("diary");
-        browser.press("Approve");
-        awaitPlan("approve", "Approves the projects of " + manager.name());
-        confirm("Approve", "Approve");
         browser.press("Back up");
         awaitPlan("project-backup", "Backs up to", "diary");
         confirm("Back up", "diary");

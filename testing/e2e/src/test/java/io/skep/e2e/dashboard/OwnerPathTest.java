@@ -273,6 +273,8 @@ class OwnerPathTest {
     }
 
     private void rollBack() {
+        // Until the leader has judged the deployment, the dialog offers to cancel it instead.
+        Await.untilPrints(() -> manager.skep("stack", "history", app), "failed");
         owner.press("Roll back");
         owner.awaitTextIn("dialog", "Returns " + app + " to deployment", "1.3 → 1.2");
         audit(owner, "rollback");

@@ -190,7 +190,7 @@ class AppActionsTest {
                 .isEqualTo("first first");
 
         String uploads = lab.state().resolve("diary/uploads").toString();
-        open("backups");
+        browser.open(PasskeyLogin.ORIGIN + "/#/backups");
         browser.press("Exclude a path");
         browser.fill("Host path, or VOLUME/PATH", uploads);
         awaitPlan("exclude", "the backups leave out " + uploads);

@@ -1,6 +1,7 @@
 package io.skep.provision.recover;
 
 import com.google.common.collect.Maps;
+import io.skep.apitypes.app.AppRoutes;
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.backup.file.StateBackup;
 import io.skep.common.container.SavedApps;
@@ -16,6 +17,7 @@ import io.skep.wire.ProjectBackup;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -106,14 +108,23 @@ final class AppRecovery {
             console.say("The chosen apps answer. Run this command without --app for the others.");
         } else {
             removeReplaced(stacks.replacedIds());
-            if (!plan.isRehearsal() && !plan.unsaved().isEmpty()) {
-                throw new IOException("the cluster is restored, but these projects have no backup, and are not back: "
-                        + String.join(", ", plan.unsaved()));
+            if (!plan.isRehearsal()) {
+                requireUnsavedProjects();
             }
             console.say(
                     plan.isRehearsal()
                             ? "The apps that a rehearsal can run answer."
                             : "All apps in the backup answer.");
+        }
+    }
+
+    /** A project without a backup may have stayed on this machine. */
+    private void requireUnsavedProjects() throws IOException {
+        List<String> lost = new ArrayList<>(plan.unsaved());
+        api.call(AppRoutes.PROJECTS.at()).forEach(project -> lost.remove(project.name()));
+        if (!lost.isEmpty()) {
+            throw new IOException("the cluster is restored, but these projects have no backup, and are not back: "
+                    + String.join(", ", lost));
         }
     }
 

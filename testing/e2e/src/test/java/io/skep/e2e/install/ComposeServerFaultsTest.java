@@ -125,7 +125,7 @@ final class ComposeServerFaultsTest {
             server.installClient();
             assertThat(server.type(ADOPT)).contains("first returns to Docker", "is adopted");
             server.assertOnSkep();
-            assertThat(server.type("skep service ls -q")).isEmpty();
+            assertThat(server.type("docker service ls -q")).isEmpty();
         }
     }
 

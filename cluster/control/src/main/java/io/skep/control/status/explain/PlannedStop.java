@@ -62,6 +62,9 @@ final class PlannedStop {
                         + volume.getHold().getReason();
             }
         }
+        if (TaskWaits.waitsFor(next, WaitingReason.SAFE_UPDATE) && isRecent(TaskStates.createdAt(next), now)) {
+            return "a deployment is copying or restoring its data";
+        }
         // The scheduler notices the end of a hold a moment later.
         if (!isOnItsWay(next) && !TaskWaits.waitsFor(next, WaitingReason.VOLUME_HELD)) {
             return null;

@@ -12,6 +12,7 @@ import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.JudgedTasks;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.status.explain.ServiceHealth;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeServiceState.Action;
@@ -88,6 +89,17 @@ final class LiveCopyTest {
                 .asString()
                 .contains("Copied shop_db, shop_web", "--to 1 --data");
         assertDataReturnsTo(update().getId(), "app:1");
+    }
+
+    @Test
+    void theStopForTheCopyIsNeverAnOutage() {
+        cluster.invariant = state -> state.services().values().stream()
+                .filter(service -> StackUpdates.holdsTasks(state, service))
+                .map(service -> ServiceHealth.of(state, service, cluster.world.now()))
+                .forEach(health -> assertThat(health)
+                        .matches(each -> each.state() == ServiceHealth.State.HEALTHY || each.plannedStop() != null));
+        up("app:2");
+        reach(Phase.SUCCEEDED);
     }
 
     @Test

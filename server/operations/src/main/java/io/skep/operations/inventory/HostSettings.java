@@ -92,6 +92,6 @@ public final class HostSettings {
         Files.createDirectories(Objects.requireNonNull(configFile.getParent()));
         AtomicFiles.write(configFile, (JsonText.indented(file) + "\n").getBytes(StandardCharsets.UTF_8));
         return Optional.of("added " + String.join(" and ", added) + " to " + configFile
-                + "; they apply after \"systemctl restart skep\", which restarts no container");
+                + "; they apply after \"systemctl restart skepd\", which restarts no container");
     }
 }

@@ -62,7 +62,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * {@code format-5-early} predates its last object kinds. {@code format-6} and {@code format-6-replicas} are from
  * release 0.4.0 (61094533); {@code format-6-early} predates the deployment history. {@code format-7} is from release
  * 0.5.0 (84f8a4334); {@code format-7-early} predates its stored files, projects and periodic copies. {@code format-8}
- * is from release 0.6.0 (6b8626433).
+ * is from release 0.6.0 (6b8626433). {@code format-9-early} predates release 0.7.0.
  */
 @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")
 class StoredDataTest {
@@ -199,7 +199,8 @@ class StoredDataTest {
         "format-6, 6, 11",
         "format-7-early, 7, 11",
         "format-7, 7, 13",
-        "format-8, 8, 15"
+        "format-8, 8, 15",
+        "format-9-early, 9, 15"
     })
     void readsDataOfEveryStoredFormat(String fixture, int format, int containers) throws Exception {
         // The stored data contains this host name prefix and subnet.

@@ -2,16 +2,18 @@ package io.skep.task.data.worker;
 
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.MountPoint;
 import io.skep.task.data.path.BoundPath;
 import io.skep.wire.VolumeClaim;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** Finds the containers of this node that can write to a volume or a host path. */
 public final class DataWriters {
@@ -38,16 +40,22 @@ public final class DataWriters {
                 .toList();
     }
 
-    /** Changes when a writer starts, stops or is unpaused. One that runs unpaused never equals its earlier state. */
+    /** Changes when a writer starts or is unpaused. One that runs unpaused never equals its earlier state. */
     public Map<String, Object> states(VolumeClaim claim) throws IOException {
-        return all(claim).stream()
-                .filter(container -> container.record().getState().getStatus() != ContainerStatus.CREATED)
-                .collect(Collectors.toMap(
-                        Container::id,
-                        container -> container.record().getState().getStatus() == ContainerStatus.RUNNING
-                                ? new Object()
-                                : List.of(
-                                        container.record().getState().getStatus(),
-                                        container.record().getState().getStartedAt())));
+        Map<String, Object> states = new HashMap<>();
+        for (Container container : all(claim)) {
+            activity(container.record().getState()).ifPresent(activity -> states.put(container.id(), activity));
+        }
+        return states;
+    }
+
+    /** The removal of a container changes its status too, and writes nothing. */
+    static Optional<Object> activity(ContainerState state) {
+        if (state.getStatus() == ContainerStatus.RUNNING) {
+            return Optional.of(new Object());
+        }
+        return state.hasStartedAt()
+                ? Optional.of(List.of(state.getStatus() == ContainerStatus.PAUSED, state.getStartedAt()))
+                : Optional.empty();
     }
 }

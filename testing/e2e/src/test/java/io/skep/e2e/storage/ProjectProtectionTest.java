@@ -102,7 +102,8 @@ final class ProjectProtectionTest {
         assertThat(sh(home, "cd shop; tail -1 compose.yaml; ls uploads.replaced-*/late; compose up -d"))
                 .contains("# edited", "/late")
                 .doesNotContain("Recreate");
-        assertThat(sh(home, CONTAINERS)).isEqualTo(containers);
+        // The next copy follows at once, and pauses the writers for a moment.
+        Await.untilPrintsOnly(() -> machines.attempt(home, CONTAINERS), containers);
         Await.untilPrintsOnly(() -> standby.docker("ps", "--all", "--quiet"), "");
     }
 

@@ -13,12 +13,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -30,7 +33,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RandomHostsTest {
     private static final Path SCRIPTS = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data/home-lab");
 
-    private final ShopServer shop = new ShopServer("rhost");
+    private static final AtomicInteger LABS = new AtomicInteger();
+
+    private final ShopServer shop = new ShopServer("rh" + LABS.incrementAndGet());
     private final Path home = shop.lab.state().resolve("home");
 
     @AfterEach
@@ -58,6 +63,7 @@ class RandomHostsTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Execution(ExecutionMode.CONCURRENT)
     void aRandomHostComesBack(long seed) throws IOException {
         List<String> layouts = new ArrayList<>(layouts());
         Random random = new Random(seed);

@@ -475,7 +475,7 @@ public final class Restic implements AutoCloseable {
         }
     }
 
-    /** Returns whether a restore leaves the holes of sparse files, which restic 0.14 fills. */
+    /** Returns whether sparse files need no space for their holes during a restore, as they do with restic 0.14. */
     public boolean restoresHoles() throws IOException, InterruptedException {
         return new String(read(OPEN_TIMEOUT, List.of("restore", "--help"), LISTING_BYTES_MAX), StandardCharsets.UTF_8)
                 .contains("--sparse");
@@ -485,7 +485,8 @@ public final class Restic implements AutoCloseable {
         List<String> arguments =
                 new ArrayList<>(List.of("restore", snapshot, "--verify", "--target", target.toString()));
         arguments.addAll(flags);
-        if (restoresHoles()) {
+        boolean sparse = restoresHoles();
+        if (sparse) {
             arguments.add("--sparse");
         }
         try {
@@ -498,6 +499,9 @@ public final class Restic implements AutoCloseable {
             // can make the restore fail, but cannot corrupt it.
             arguments.add("--no-lock");
             run(TRANSFER_TIMEOUT, arguments);
+        }
+        if (!sparse) {
+            FilledHoles.free(target);
         }
     }
 

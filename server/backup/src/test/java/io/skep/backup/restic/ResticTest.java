@@ -7,13 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.skep.backup.run.RepositorySetup;
+import io.skep.linux.FileStatus;
 import io.skep.wire.BackupRepository;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
@@ -138,6 +142,28 @@ final class ResticTest {
             Path restored = restic.restore(newest, root.resolve("restored"));
             assertThat(restored.resolve("file")).hasContent("newer");
             assertThat(Files.getPosixFilePermissions(restored)).isEqualTo(Files.getPosixFilePermissions(data));
+        }
+    }
+
+    @Test
+    void aSparseFileComesBackSparse() throws Exception {
+        Path disk =
+                Files.createDirectories(root.resolve("volume/_data/machines")).resolve("disk");
+        try (FileChannel file = FileChannel.open(disk, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            for (long offset : new long[] {0, (20 << 20) - 2, 64 << 20}) {
+                file.write(StandardCharsets.UTF_8.encode("data"), offset);
+            }
+        }
+        try (Restic restic = new Restic(localRepository(), directories())) {
+            String snapshot = restic.backUp(root.resolve("volume/_data"), "one", "volume=a", TIMEOUT)
+                    .snapshot();
+
+            Path restored = restic.restore(snapshot, root.resolve("restored")).resolve("machines/disk");
+
+            assertThat(Files.mismatch(restored, disk)).isEqualTo(-1);
+            assertThat(Files.getLastModifiedTime(restored)).isEqualTo(Files.getLastModifiedTime(disk));
+            assertThat(FileStatus.of(restored.toString(), false).allocatedBytes())
+                    .isLessThan(4 << 20);
         }
     }
 

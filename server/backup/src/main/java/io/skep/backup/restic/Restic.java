@@ -475,7 +475,7 @@ public final class Restic implements AutoCloseable {
         }
     }
 
-    /** Returns whether sparse files need no space for their holes during a restore, as they do with restic 0.14. */
+    /** Returns whether restic itself leaves the holes of sparse files. restic 0.14 fills them, which takes space. */
     public boolean restoresHoles() throws IOException, InterruptedException {
         return new String(read(OPEN_TIMEOUT, List.of("restore", "--help"), LISTING_BYTES_MAX), StandardCharsets.UTF_8)
                 .contains("--sparse");

@@ -37,6 +37,8 @@ declare namespace Command {
     Backup: { Location: string; Steps: string[] };
     VolumeRestore: { Volume: string; Node: string; Backup: Api.Snapshot; Services: string[]; KeepsOldData: boolean };
     AppRestore: { Restore: Api.Response<'post', 'skep/backup/apps/restore'> };
+    ProjectRollback: { Rollback: Api.Response<'post', 'skep/apps/rollback'> };
+    Forget: { App: Api.Response<'post', 'skep/apps/forget'> };
     Protection: { Details: ProtectionDetails; Data: ProtectionDetails['Data'] };
     Failover: { App: string; Moves: Move[] };
     Failback: { App: string; Moves: Move[] };

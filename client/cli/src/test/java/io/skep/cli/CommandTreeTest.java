@@ -26,6 +26,8 @@ class CommandTreeTest {
             "app stop",
             "app restart",
             "app move",
+            "app rollback",
+            "app forget",
             "app name",
             "app probe",
             "app policy",

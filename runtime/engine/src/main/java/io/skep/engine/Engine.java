@@ -28,6 +28,7 @@ import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.file.LayeredFileReader;
 import io.skep.engine.gate.StackClaimStore;
+import io.skep.engine.gate.UpdateWatch;
 import io.skep.engine.gc.DiskCollector;
 import io.skep.engine.gc.EngineGarbage;
 import io.skep.engine.gc.ImageUseTimes;
@@ -79,6 +80,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -89,6 +91,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -152,6 +155,8 @@ public final class Engine implements AutoCloseable {
     private volatile @Nullable Connections connections;
     private volatile Runtimes runtimes;
     private volatile ImagePeers peers = ImagePeers.NONE;
+    private volatile UpdateWatch updates = UpdateWatch.NONE;
+    private volatile Supplier<Set<String>> heldImages = Set::of;
     private volatile ServiceImages.Source serviceImages = () -> ServiceImages.NONE;
     private final HostFeatures host = HostFeatures.probe();
     private volatile VersionResponse version = VersionResponse.getDefaultInstance();
@@ -394,6 +399,8 @@ public final class Engine implements AutoCloseable {
                 InstantSource.system(),
                 timings,
                 events::publish);
+        containers.setUpdates(() -> updates);
+        images.held().setWanted(() -> heldImages.get());
         return new Components(
                 parts,
                 containers,
@@ -481,6 +488,12 @@ public final class Engine implements AutoCloseable {
 
     public EngineEvents events() {
         return events;
+    }
+
+    /** Sets what takes the restore points, and the IDs of the images that they need. It does not wait for the start. */
+    public void watchUpdates(UpdateWatch watch, Supplier<Set<String>> imageIds) {
+        updates = watch;
+        heldImages = imageIds;
     }
 
     public Timings timings() {

@@ -117,17 +117,7 @@ public final class ImageQueries {
 
     /** Returns the disk usage of all layers in bytes, counting shared layers once. */
     public long layerBytes() {
-        Map<String, Long> bytes = new HashMap<>();
-        for (ResolvedImage image : store.all()) {
-            for (Variant variant : image.variants()) {
-                List<Long> sizes = store.layerBytes(variant);
-                List<String> chains = variant.chainIds();
-                for (int i = 0; i < sizes.size(); i++) {
-                    bytes.put(chains.get(i), sizes.get(i));
-                }
-            }
-        }
-        return sum(bytes.values());
+        return sum(store.layerBytes(store.namesWithHeld()).values());
     }
 
     private static long sum(Collection<Long> sizes) {
@@ -397,5 +387,10 @@ public final class ImageQueries {
                         .addAllTags(image.tags())
                         .build());
         return steps.reversed();
+    }
+
+    /** Returns the ID of the image that has a name. Unlike an inspection, it does not list all images. */
+    public Optional<String> idOf(String name) {
+        return store.named(name).map(ResolvedImage::id);
     }
 }

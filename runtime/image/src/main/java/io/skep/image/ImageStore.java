@@ -29,12 +29,15 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +61,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class ImageStore implements ImageSource {
     static final String DANGLING = "skep.dangling/image@";
+    /** Starts the name of an image that has been removed, and that {@link HeldImages} keeps out of sight. */
+    static final String HELD = "skep.held/image@";
+
     private static final Logger LOG = LoggerFactory.getLogger(ImageStore.class);
     private static final int CACHE_MAX = 256;
     private static final int INDEX_DEPTH_MAX = 3;
@@ -73,6 +79,7 @@ public final class ImageStore implements ImageSource {
     private final InstantSource clock;
     private final OciPlatform host = OciPlatform.host();
     private final ReentrantLock changes = new ReentrantLock();
+    private volatile Supplier<Set<String>> heldIds = Set::of;
 
     /** These caches need no invalidation, because content is immutable. */
     private final Map<String, ImageDocument> documents = cache();
@@ -146,8 +153,9 @@ public final class ImageStore implements ImageSource {
             return familiarNames(each -> !each.digest().isEmpty());
         }
 
+        /** As in Docker, an image that has only a digest is dangling too. */
         boolean isDangling() {
-            return tags().isEmpty() && digests().isEmpty();
+            return tags().isEmpty();
         }
 
         private List<String> familiarNames(Predicate<Reference> selected) {
@@ -211,9 +219,24 @@ public final class ImageStore implements ImageSource {
     }
 
     List<NameRecord> names() {
+        return namesWithHeld().stream()
+                .filter(each -> !each.name().startsWith(HELD))
+                .toList();
+    }
+
+    List<NameRecord> namesWithHeld() {
         return containerd.images().list(ListImagesRequest.getDefaultInstance()).getImagesList().stream()
                 .map(ImageStore::named)
                 .toList();
+    }
+
+    void setHeldIds(Supplier<Set<String>> ids) {
+        heldIds = ids;
+    }
+
+    boolean isHeld(ContentDescriptor target) {
+        Set<String> ids = heldIds.get();
+        return !ids.isEmpty() && variants(target).stream().anyMatch(each -> ids.contains(each.id()));
     }
 
     Optional<NameRecord> name(String name) {
@@ -336,6 +359,8 @@ public final class ImageStore implements ImageSource {
             for (int i = 0; i < names.size(); i++) {
                 if (keep) {
                     keepAsDangling(names.get(i));
+                } else if (isHeld(names.get(i).target())) {
+                    put(HELD + names.get(i).target().digest(), names.get(i).target());
                 }
                 // The last deletion waits for garbage collection.
                 drop(names.get(i).name(), !keep && i == names.size() - 1);
@@ -723,5 +748,21 @@ public final class ImageStore implements ImageSource {
             sizes.add(known);
         }
         return sizes;
+    }
+
+    /** Returns the disk usage of the layers of some images, by chain ID. */
+    Map<String, Long> layerBytes(List<NameRecord> names) {
+        Map<String, Long> bytes = new HashMap<>();
+        for (ContentDescriptor target :
+                names.stream().map(NameRecord::target).distinct().toList()) {
+            for (Variant variant : variants(target)) {
+                List<Long> sizes = layerBytes(variant);
+                List<String> chains = variant.chainIds();
+                for (int i = 0; i < sizes.size(); i++) {
+                    bytes.put(chains.get(i), sizes.get(i));
+                }
+            }
+        }
+        return bytes;
     }
 }

@@ -34,6 +34,7 @@ public final class Images {
     private final RegistryStore registry;
     private final PeerBlobProvider peerBlobs;
     private final SpareImages spares;
+    private final HeldImages held;
 
     /**
      * Creates the image operations on top of a store.
@@ -60,6 +61,7 @@ public final class Images {
         spares = new SpareImages(store, users, registries, pull, archives);
         distribution =
                 new ImageDistribution(store, registries, pull, new ImagePush(store, registries), this.events, timings);
+        held = new HeldImages(store);
         builds = new BuildImages(store, archives, this.events);
         registry = new RegistryStore(store, registries, clock);
         peerBlobs = new PeerBlobProvider(store, recent, registry);
@@ -79,6 +81,10 @@ public final class Images {
 
     public SpareImages spares() {
         return spares;
+    }
+
+    public HeldImages held() {
+        return held;
     }
 
     public BuildImages builds() {

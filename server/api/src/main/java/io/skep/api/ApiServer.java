@@ -55,6 +55,7 @@ import io.skep.node.ClusterSetting;
 import io.skep.node.SettingChecks.Progress;
 import io.skep.node.SwarmNode;
 import io.skep.operations.EngineProvider;
+import io.skep.operations.update.ProjectUpdates;
 import io.skep.registry.RegistryReplicator;
 import io.skep.registry.RegistryTable;
 import io.skep.registry.RemoteRegistry;
@@ -128,7 +129,7 @@ public final class ApiServer implements AutoCloseable {
      * @param containers the container engine, or null if this node has none
      */
     public ApiServer(EngineInfo engine, SwarmNode node, @Nullable Engine containers) {
-        this(engine, node, containers, (_, _) -> {}, new NodeConditions(InstantSource.system()));
+        this(engine, node, containers, null, (_, _) -> {}, new NodeConditions(InstantSource.system()));
     }
 
     /**
@@ -140,6 +141,7 @@ public final class ApiServer implements AutoCloseable {
             EngineInfo engine,
             SwarmNode node,
             @Nullable Engine containers,
+            @Nullable ProjectUpdates updates,
             AuditLog.Forwarder auditCopy,
             NodeConditions conditions) {
         this.node = node;
@@ -150,9 +152,10 @@ public final class ApiServer implements AutoCloseable {
         this.authenticator = new RequestAuthenticator(
                 node,
                 new AuditLog(engine.auditFile(), auditCopy),
-                updatingListeners(Routes.of(engine, node, events, containers, verdicts, appStates)),
+                updatingListeners(Routes.of(engine, node, events, containers, updates, verdicts, appStates)),
                 Routes.registry(node, containers),
-                caller -> updatingListeners(Routes.of(engine, node, events, containers, caller, verdicts, appStates)));
+                caller -> updatingListeners(
+                        Routes.of(engine, node, events, containers, updates, caller, verdicts, appStates)));
         this.registryReplicator = containers == null
                 ? null
                 : new RegistryReplicator(new EngineProvider(containers)::registry, node.registryPeers());

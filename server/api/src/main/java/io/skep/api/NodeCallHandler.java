@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.BlockingClientCall;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.skep.api.app.AppUndoEndpoints;
 import io.skep.api.app.LocalProjectEndpoints;
 import io.skep.api.app.ProjectActionEndpoints;
 import io.skep.api.backup.LocalAppBackupEndpoints;
@@ -31,6 +32,7 @@ import io.skep.node.SwarmNode;
 import io.skep.operations.EngineProvider;
 import io.skep.operations.Requester;
 import io.skep.operations.project.LocalProjectBackups;
+import io.skep.operations.update.ProjectUpdates;
 import io.skep.operations.usage.UsageHistory;
 import io.skep.registry.files.FileTreePeers;
 import io.skep.wire.NodeAnswer;
@@ -59,7 +61,14 @@ public final class NodeCallHandler {
 
     /** The engine and its projects are null if this node has no container engine. */
     public NodeCallHandler(
-            @Nullable Engine engine, @Nullable LocalProjectBackups projects, Path dataRoot, UsageHistory usage) {
+            @Nullable Engine engine,
+            @Nullable LocalProjectBackups projects,
+            @Nullable ProjectUpdates updates,
+            Path dataRoot,
+            UsageHistory usage) {
+        if (updates != null) {
+            AppUndoEndpoints.addToNode(forManagers, updates);
+        }
         if (projects != null) {
             LocalProjectEndpoints.addToNode(forManagers, projects);
         }

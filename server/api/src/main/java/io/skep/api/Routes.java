@@ -1,6 +1,7 @@
 package io.skep.api;
 
 import io.skep.api.app.AppEndpoints;
+import io.skep.api.app.AppUndoEndpoints;
 import io.skep.api.app.LocalProjectEndpoints;
 import io.skep.api.app.ProjectActionEndpoints;
 import io.skep.api.app.ProjectNameEndpoints;
@@ -93,6 +94,7 @@ import io.skep.node.SwarmNode;
 import io.skep.operations.ClusterProvider;
 import io.skep.operations.EngineProvider;
 import io.skep.operations.backup.ManagerBackupCluster;
+import io.skep.operations.update.ProjectUpdates;
 import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.registry.RegistryPermissions;
 import io.skep.registry.RegistryTable;
@@ -114,7 +116,7 @@ public final class Routes {
     private Routes() {}
 
     public static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers) {
-        return of(engine, node, events, containers, new VerdictCache(), new AppStates());
+        return of(engine, node, events, containers, null, new VerdictCache(), new AppStates());
     }
 
     static Router of(
@@ -122,6 +124,7 @@ public final class Routes {
             SwarmNode node,
             EventBuffer events,
             @Nullable Engine containers,
+            @Nullable ProjectUpdates updates,
             VerdictCache verdicts,
             AppStates states) {
         EngineProvider engineProvider = new EngineProvider(containers);
@@ -131,7 +134,7 @@ public final class Routes {
         Router router = of(engine, node, events, engineProvider, engineProvider, surveyor, permissions);
         new ClusterVolumeEndpoints(new ClusterProvider(node), surveyor, () -> true).addTo(router);
         new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
-        addFilesAndHistory(router, engine, node, verdicts, states, permissions);
+        addFilesAndHistory(router, engine, node, containers, updates, verdicts, states, permissions);
         new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
         new RegistryAdminEndpoints(new ClusterProvider(node), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
@@ -178,7 +181,7 @@ public final class Routes {
      */
     public static Router of(
             EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, ApiCaller caller) {
-        return of(engine, node, events, containers, caller, new VerdictCache(), new AppStates());
+        return of(engine, node, events, containers, null, caller, new VerdictCache(), new AppStates());
     }
 
     static Router of(
@@ -186,6 +189,7 @@ public final class Routes {
             SwarmNode node,
             EventBuffer events,
             @Nullable Engine containers,
+            @Nullable ProjectUpdates updates,
             ApiCaller caller,
             VerdictCache verdicts,
             AppStates states) {
@@ -200,7 +204,7 @@ public final class Routes {
         Router router = of(engine, seen, events, networks, engineProvider, surveyor, permissions);
         new ClusterVolumeEndpoints(new ClusterProvider(seen), surveyor, isAdministrator).addTo(router);
         new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(seen)).addTo(router);
-        addFilesAndHistory(router, engine, node, verdicts, states, permissions);
+        addFilesAndHistory(router, engine, node, containers, updates, verdicts, states, permissions);
         new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
                 .addTo(router);
         // Replicas are counted on all managers, including those hidden from the caller.
@@ -262,12 +266,23 @@ public final class Routes {
             Router router,
             EngineInfo engine,
             SwarmNode node,
+            @Nullable Engine containers,
+            @Nullable ProjectUpdates updates,
             VerdictCache verdicts,
             AppStates states,
             Supplier<CallerPermissions> permissions) {
         new UsageHistoryEndpoints(new ClusterProvider(node), permissions).addTo(router);
         new AppEndpoints(new ClusterProvider(node), permissions, verdicts, states).addTo(router);
-        new AvailabilityEndpoints(new ClusterProvider(node), engine.dataRoot(), states, permissions).addTo(router);
+        AvailabilityEndpoints availability =
+                new AvailabilityEndpoints(new ClusterProvider(node), engine.dataRoot(), states, permissions);
+        availability.addTo(router);
+        new AppUndoEndpoints(
+                        node,
+                        updates,
+                        ResticDirectories.of(engine.dataRoot(), engine.execRoot()),
+                        () -> new ManagerBackupCluster(node, new ClusterProvider(node).cluster(), containers),
+                        availability)
+                .addTo(router);
         new VolumeFileEndpoints(
                         node,
                         cluster -> new ManagerBackupCluster(node, cluster, null),

@@ -58,7 +58,8 @@ public final class InProcessNodes implements AutoCloseable {
 
     public Started start(Path root) throws IOException {
         return start(
-                root, new NodeCallHandler(null, null, root, new UsageHistory(root, InstantSource.system()))::handle);
+                root,
+                new NodeCallHandler(null, null, null, root, new UsageHistory(root, InstantSource.system()))::handle);
     }
 
     Started start(Path root, NodeCallResponder calls) throws IOException {

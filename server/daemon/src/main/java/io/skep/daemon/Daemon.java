@@ -52,6 +52,7 @@ import io.skep.operations.backup.FailoverFilesRunner;
 import io.skep.operations.backup.ManagerBackupCluster;
 import io.skep.operations.project.LocalProjectBackups;
 import io.skep.operations.project.LocalProjectCopies;
+import io.skep.operations.update.ProjectUpdates;
 import io.skep.operations.usage.AvailabilityRunner;
 import io.skep.operations.usage.UsageHistory;
 import io.skep.operations.usage.UsageSampler;
@@ -117,6 +118,7 @@ final class Daemon {
     private final LoadedConfiguration atStart;
     private volatile Configuration configuration;
     private @Nullable EngineExecutor executor;
+    private @Nullable ProjectUpdates updates;
     private @Nullable NodeProxy proxy;
     private @Nullable NodeRunner swarmNode;
     private String withoutExecutor = "";
@@ -209,7 +211,7 @@ final class Daemon {
         UsageHistory usage = register("usage history", new UsageHistory(configuration.dataRoot(), clock));
         NodeRunner node = new NodeRunner(nodeSettings(engine, clock, usage));
         EngineInfo info = engineInfo(dataDirectory.engineId());
-        ApiServer server = register("API server", new ApiServer(info, node, engine, auditCopy(), conditions));
+        ApiServer server = register("API server", new ApiServer(info, node, engine, updates, auditCopy(), conditions));
         // Closed before the API server, so that requests are still served during the leadership transfer.
         swarmNode = register("node", node);
         EngineExecutor tasks = executor;
@@ -379,7 +381,13 @@ final class Daemon {
                         new RecipeJson(),
                         tasks.volumeJobs().moments(),
                         atStart.file().orElse(Path.of("/etc/skep/daemon.json")));
-        if (projects != null) {
+        if (engine != null && tasks != null && projects != null) {
+            ProjectUpdates watch = register(
+                    "project updates",
+                    new ProjectUpdates(
+                            engine, projects, tasks.volumeJobs().moments().pauses()));
+            watch.start(tasks.projects().setUpdates(watch::report));
+            updates = watch;
             projects.resume();
         }
         if (engine != null && tasks != null) {
@@ -401,7 +409,7 @@ final class Daemon {
                 configuration.lan().interfaceName(),
                 lanNames(),
                 engine == null ? null : createProxy(engine),
-                new NodeCallHandler(engine, projects, configuration.dataRoot(), usage)::handle,
+                new NodeCallHandler(engine, projects, updates, configuration.dataRoot(), usage)::handle,
                 swarm.dockerDataRoot(),
                 swarm.backupInterval(),
                 conditions,

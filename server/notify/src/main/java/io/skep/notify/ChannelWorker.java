@@ -1,6 +1,7 @@
 package io.skep.notify;
 
 import io.skep.apitypes.finding.Finding;
+import io.skep.backup.run.BackupStatus;
 import io.skep.control.status.explain.FindingCauses;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.control.status.notification.ObservedProblem;
@@ -109,7 +110,9 @@ final class ChannelWorker {
     }
 
     private void beat() throws InterruptedException {
-        NotificationChannel channel = mayAttempt() ? confirmedChannel() : null;
+        boolean due = mayAttempt()
+                && (!settings.getNeedsBackups() || BackupStatus.areCurrent(cluster.localState(), cluster.now()));
+        NotificationChannel channel = due ? confirmedChannel() : null;
         if (channel != null) {
             Instant next = steadyClock.instant().plus(HEARTBEAT_PERIOD);
             SendResult result = attempt(Notification.getDefaultInstance());

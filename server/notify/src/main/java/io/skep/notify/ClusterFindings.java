@@ -11,6 +11,8 @@ import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.run.BackupStatus;
 import io.skep.common.NodeCondition;
 import io.skep.control.data.verdict.ProtectionFindings;
+import io.skep.control.data.volume.BackupRepositories;
+import io.skep.control.deployment.update.RejectedServiceImages;
 import io.skep.control.model.DumpFailure;
 import io.skep.control.model.Nodes;
 import io.skep.control.status.explain.ClusterConditions;
@@ -55,9 +57,21 @@ public final class ClusterFindings {
         findings.addAll(ReplicaFindings.of(state, visible));
         findings.addAll(ProtectionFindings.of(state, visible, now));
         findings.addAll(backups(state, visible, administrator, now));
+        for (String other : BackupRepositories.names(state).stream()
+                .skip(1)
+                .filter(_ -> administrator)
+                .toList()) {
+            ClusterState view = BackupRepositories.view(state, other);
+            // The first repository has the same suspect data.
+            backups(view, view, true, now).stream()
+                    .filter(finding -> List.of(FindingCode.BACKUP_FAILED, FindingCode.BACKUP_OVERDUE)
+                            .contains(finding.code()))
+                    .forEach(finding -> findings.add(finding.withKey(other + " " + finding.key())));
+        }
         findings.addAll(unprotectedData(state, visible, administrator));
         findings.addAll(FollowFindings.of(state, visible));
         findings.addAll(ImageUpdateFindings.of(state, visible, now));
+        findings.addAll(RejectedServiceImages.findings(visible));
         findings.addAll(ProjectFindings.of(state, visible, now));
         findings.addAll(failingChannels(visible));
         if (administrator) {
@@ -150,10 +164,11 @@ public final class ClusterFindings {
 
     private static List<Finding> backups(ClusterState state, ClusterState visible, boolean administrator, Instant now) {
         List<Finding> findings = new ArrayList<>();
-        for (BackupStatus.Step step : new BackupStatus(state, now).steps()) {
+        BackupStatus status = new BackupStatus(state, now);
+        for (BackupStatus.Step step : status.steps()) {
             VolumeRecord volume = visible.volumes().get(step.volume());
             if ((step.failed() || step.overdue()) && (administrator || volume != null)) {
-                NodeCondition condition = BackupStatus.condition(step.withError(
+                NodeCondition condition = status.condition(step.withError(
                         volume == null ? DumpFailure.withoutOutput(step.error()) : volume.getBackupError()));
                 findings.add(new Finding(
                                 step.failed() ? FindingCode.BACKUP_FAILED : FindingCode.BACKUP_OVERDUE,

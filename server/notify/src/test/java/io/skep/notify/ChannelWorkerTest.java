@@ -9,14 +9,17 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.common.NodeCondition;
 import io.skep.common.Times;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.Lookups;
 import io.skep.control.status.explain.Acknowledgements;
 import io.skep.control.status.explain.ObservedApp;
 import io.skep.control.status.state.AppStates;
 import io.skep.manager.runner.FakeManager;
 import io.skep.store.Kind;
 import io.skep.wire.Acknowledgement;
+import io.skep.wire.BackupOutcome;
 import io.skep.wire.ChangeAcknowledgements;
 import io.skep.wire.ChannelSettings;
+import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
@@ -25,6 +28,7 @@ import io.skep.wire.Notification;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.UpdateNotifications;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -243,6 +247,36 @@ final class ChannelWorkerTest {
         run(ofMinutes(3));
         assertThat(channels.attempts).hasSize(3);
         assertThat(manager.commands()).isEqualTo(commands);
+    }
+
+    @Test
+    void aHeartbeatForBackupsIsSilentUntilTheyAreCurrent() throws InterruptedException {
+        channels.put("hook", ChannelSettings.Type.HEARTBEAT, "monitor");
+        channels.execute(UpdateNotifications.newBuilder()
+                .setChannel("hook")
+                .setPut(channels.get("hook").getSettings().toBuilder().setNeedsBackups(true)));
+        run(ofMinutes(2));
+        assertThat(channels.attempts).isEmpty();
+
+        putStateBackup(BackupOutcome.newBuilder().setSucceededAt(Times.of(manager.now())));
+        run(ofMinutes(2));
+        assertThat(channels.attempts).hasSize(2);
+
+        putStateBackup(BackupOutcome.newBuilder()
+                .setSucceededAt(Times.of(manager.now()))
+                .setError("the disk is full"));
+        run(ofMinutes(2));
+        assertThat(channels.attempts).hasSize(2);
+    }
+
+    private void putStateBackup(BackupOutcome.Builder outcome) {
+        Cluster.Builder cluster = Lookups.requireCluster(manager.localState()).toBuilder();
+        cluster.getBackupsBuilder()
+                .setSince(Times.of(manager.now()))
+                .putSteps("state", outcome.build())
+                .getSettingsBuilder()
+                .setIntervalSeconds(86_400);
+        manager.change(transaction -> transaction.put(Kind.CLUSTER, cluster.build()));
     }
 
     @Test

@@ -72,7 +72,7 @@ final class Channels implements ChannelWorker.Sender {
                 transaction -> NotificationOutbox.post(transaction, manager.now(), "shop", message, List.of(), ""));
     }
 
-    private void execute(UpdateNotifications.Builder change) {
+    void execute(UpdateNotifications.Builder change) {
         var _ = manager.execute(
                 Command.newBuilder().setUpdateNotifications(change).build());
     }

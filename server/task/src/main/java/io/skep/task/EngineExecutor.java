@@ -300,6 +300,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         projectClaims.accept(claims.getProjectsList());
     }
 
+    public ProjectReporter projects() {
+        return projects;
+    }
+
     /** Lets this node's projects be protected. Called before the node starts. */
     public void setProjectCopies(ProjectCopies copies) {
         projectClaims = copies::setClaims;

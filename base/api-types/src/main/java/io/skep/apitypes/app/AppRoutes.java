@@ -57,6 +57,29 @@ public final class AppRoutes {
     public static final ApiRoute<ProjectSummary.ProbeSetting, None, None> SET_PROBE =
             ApiRoute.of("POST", PROJECT + "/services/{service}/probe").withQuery(ProjectSummary.ProbeSetting.class);
 
+    /**
+     * Returns a project to the <a href="../guides/undo.md">restore point</a> before an update. The project's own node
+     * serves it without a manager.
+     */
+    public static final ApiRoute<None, AppRollback.Request, AppRollback> ROLL_BACK = ApiRoute.of(
+                    "POST", "/skep/apps/rollback")
+            .takes(AppRollback.Request.class)
+            .returns(AppRollback.class);
+
+    /**
+     * Lists an app's updates, backups and incidents, and its standby's copy. Without a manager, it has the updates of
+     * this node's project.
+     */
+    public static final ApiRoute<AppHistory.Query, None, AppHistory> HISTORY = ApiRoute.of("GET", "/skep/apps/history")
+            .withQuery(AppHistory.Query.class)
+            .returns(AppHistory.class);
+
+    /** Deletes an app with its volumes, old data, restore points and backups. */
+    public static final ApiRoute<None, ForgottenApp.Request, ForgottenApp> FORGET = ApiRoute.of(
+                    "POST", "/skep/apps/forget")
+            .takes(ForgottenApp.Request.class)
+            .returns(ForgottenApp.class);
+
     private AppRoutes() {}
 
     private static ApiRoute<ProjectSummary.ServiceSelection, None, None> action(String verb) {

@@ -2,6 +2,7 @@ package io.skep.apitypes.backup;
 
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import io.skep.apitypes.app.ForgottenApp;
 import java.util.List;
 
 /** The managers' requests for the images and files that a backup of an app needs. */
@@ -95,6 +96,20 @@ public final class AppBackupCalls {
      * @param excluded the paths that hold data, which has backups of its own
      */
     public record Selection(List<String> paths, List<String> excluded) {}
+
+    /** Deletes an app's containers, volumes, old data and restore points. */
+    public static final ApiRoute<None, Remains, ForgottenApp> FORGET = ApiRoute.of("POST", "/skep/local-backup/forget")
+            .takes(Remains.class)
+            .returns(ForgottenApp.class);
+
+    /**
+     * What to delete.
+     *
+     * @param app a project, or the name under which a stack is saved
+     * @param volumes those of a stack, whose old data goes
+     * @param dryRun whether only to list it
+     */
+    public record Remains(String app, List<String> volumes, boolean dryRun) {}
 
     private AppBackupCalls() {}
 }

@@ -32,6 +32,7 @@ public record AppRestoreReport(
      * @param app a stack, a project, or {@code NODE/PROJECT}
      * @param at the latest time of the backup, in RFC 3339; empty for the newest
      * @param node for a project whose node is lost, the node that gets it
+     * @param path restores only this file or directory: a host path, a path in a container, or {@code VOLUME/PATH}
      * @param keepExisting for a project, whether to leave the data and files that the node has
      * @param unlessExisting whether to change nothing if a project's node has some of its data already
      * @param dryRun whether to return only the plan
@@ -40,6 +41,7 @@ public record AppRestoreReport(
             String app,
             @OmitEmpty String at,
             @OmitEmpty String node,
+            @OmitEmpty String path,
             @OmitEmpty boolean keepExisting,
             @OmitEmpty boolean unlessExisting,
             @OmitEmpty boolean dryRun) {}

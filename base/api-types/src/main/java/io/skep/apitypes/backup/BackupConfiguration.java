@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param repository required the first time; a missing repository is created
  * @param intervalSeconds the time between backups: 10 seconds to 31 days, or 0 for no schedule
- * @param offsetSeconds a time of day at which one starts, counted from midnight UTC
+ * @param offsetSeconds a time of day at which one starts, counted from midnight
+ * @param timeZone of that time, such as {@code Australia/Sydney}; at first that of the manager's host
  * @param checkIntervalSeconds the time between checks: up to 366 days, or 0 for none
  * @param drillIntervalSeconds how often each app is started from its backup: up to 366 days, or 0 for never
  * @param keepLast the number of latest backups to keep: 1 to 10,000
@@ -22,6 +23,7 @@ public record BackupConfiguration(
         @Nullable RepositoryAccess repository,
         @Nullable Long intervalSeconds,
         @Nullable Long offsetSeconds,
+        @OmitEmpty String timeZone,
         @Nullable Long checkIntervalSeconds,
         @Nullable Long drillIntervalSeconds,
         @Nullable Long keepLast,
@@ -32,10 +34,10 @@ public record BackupConfiguration(
         @OmitEmpty boolean disable) {
     /** Stops the backups, and changes nothing else. */
     public static final BackupConfiguration DISABLE =
-            new BackupConfiguration(null, null, null, null, null, null, null, null, null, null, true);
+            new BackupConfiguration(null, null, null, "", null, null, null, null, null, null, null, true);
 
     /** Changes only the repository. */
     public static BackupConfiguration of(RepositoryAccess repository) {
-        return new BackupConfiguration(repository, null, null, null, null, null, null, null, null, null, false);
+        return new BackupConfiguration(repository, null, null, "", null, null, null, null, null, null, null, false);
     }
 }

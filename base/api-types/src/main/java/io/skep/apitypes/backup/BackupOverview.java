@@ -10,9 +10,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The backup settings and the latest results. Without a repository, the settings are absent.
  *
+ * @param name that of the repository which the settings and results are about
  * @param location the repository
+ * @param appendOnly whether it refuses deletions, so that retention removes nothing
+ * @param repositories all repositories, the one that restores and drills read first
  * @param intervalSeconds the time between backups: 10 seconds to 31 days, or 0 for no schedule
- * @param offsetSeconds a time of day at which one starts, counted from midnight UTC
+ * @param offsetSeconds a time of day at which one starts, counted from midnight
+ * @param timeZone of that time
  * @param checkIntervalSeconds the time between checks: up to 366 days, or 0 for none
  * @param drillIntervalSeconds how often each app is started from its backup, or 0 for never
  * @param keepLast the number of latest backups to keep: 1 to 10,000
@@ -29,9 +33,13 @@ import org.jspecify.annotations.Nullable;
  * @param warnings about unprotected mounts, and the repository's location
  */
 public record BackupOverview(
+        @OmitEmpty String name,
         @OmitEmpty String location,
+        @OmitEmpty boolean appendOnly,
+        @OmitEmpty List<Repository> repositories,
         @Nullable Long intervalSeconds,
         @Nullable Long offsetSeconds,
+        @OmitEmpty String timeZone,
         @Nullable Long checkIntervalSeconds,
         @Nullable Long drillIntervalSeconds,
         @Nullable Long keepLast,
@@ -46,6 +54,28 @@ public record BackupOverview(
         List<Mount> mounts,
         @Nullable List<App> apps,
         List<String> warnings) {
+    /**
+     * One of the cluster's repositories.
+     *
+     * @param name its name
+     * @param location where it is
+     * @param appendOnly whether it refuses deletions
+     * @param lastBackup when the cluster state was last saved to it
+     * @param problem the first step that has failed or is overdue, with the reason
+     */
+    public record Repository(
+            String name,
+            String location,
+            boolean appendOnly,
+            @Nullable Instant lastBackup,
+            @OmitEmpty String problem) {}
+
+    /**
+     * Selects a repository.
+     *
+     * @param repository its name. Without one, a run and the end of backups are about all, and the rest about the first
+     */
+    public record Query(String repository) {}
 
     /**
      * What the repository has of a stack, a project, or a service outside stacks.

@@ -9,16 +9,21 @@ import io.skep.apitypes.None;
  */
 public final class BackupRoutes {
     /** Returns the settings, the latest results, and the protection of each mount. */
-    public static final ApiRoute<None, None, BackupOverview> STATUS =
-            ApiRoute.of("GET", "/skep/backup").returns(BackupOverview.class);
+    public static final ApiRoute<BackupOverview.Query, None, BackupOverview> STATUS = ApiRoute.of("GET", "/skep/backup")
+            .withQuery(BackupOverview.Query.class)
+            .returns(BackupOverview.class);
 
     /** Changes the repository or the settings, or disables backups. */
-    public static final ApiRoute<None, BackupConfiguration, BackupOverview> CONFIGURE =
-            ApiRoute.of("POST", "/skep/backup").takes(BackupConfiguration.class).returns(BackupOverview.class);
+    public static final ApiRoute<BackupOverview.Query, BackupConfiguration, BackupOverview> CONFIGURE = ApiRoute.of(
+                    "POST", "/skep/backup")
+            .withQuery(BackupOverview.Query.class)
+            .takes(BackupConfiguration.class)
+            .returns(BackupOverview.class);
 
     /** Backs up now. */
-    public static final ApiRoute<None, BackupRunReport.Request, BackupRunReport> RUN = ApiRoute.of(
+    public static final ApiRoute<BackupOverview.Query, BackupRunReport.Request, BackupRunReport> RUN = ApiRoute.of(
                     "POST", "/skep/backup/run")
+            .withQuery(BackupOverview.Query.class)
             .takes(BackupRunReport.Request.class)
             .returns(BackupRunReport.class);
 
@@ -41,12 +46,22 @@ public final class BackupRoutes {
             ApiRoute.of("POST", "/skep/backup/rules").takes(BackupRuleChange.class);
 
     /** Verifies the repository. Responds with 500 if the check fails. */
-    public static final ApiRoute<None, None, BackupCheckReport> CHECK =
-            ApiRoute.of("POST", "/skep/backup/check").returns(BackupCheckReport.class);
+    public static final ApiRoute<BackupOverview.Query, None, BackupCheckReport> CHECK = ApiRoute.of(
+                    "POST", "/skep/backup/check")
+            .withQuery(BackupOverview.Query.class)
+            .returns(BackupCheckReport.class);
 
     /** Lists the cluster's snapshots. */
-    public static final ApiRoute<None, None, BackupSnapshots> SNAPSHOTS =
-            ApiRoute.of("GET", "/skep/backup/snapshots").returns(BackupSnapshots.class);
+    public static final ApiRoute<BackupOverview.Query, None, BackupSnapshots> SNAPSHOTS = ApiRoute.of(
+                    "GET", "/skep/backup/snapshots")
+            .withQuery(BackupOverview.Query.class)
+            .returns(BackupSnapshots.class);
+
+    /** Lists the snapshots that retention would remove, for an owner who prunes an append-only repository. */
+    public static final ApiRoute<BackupOverview.Query, None, BackupSnapshots.Expired> EXPIRED = ApiRoute.of(
+                    "GET", "/skep/backup/expired")
+            .withQuery(BackupOverview.Query.class)
+            .returns(BackupSnapshots.Expired.class);
 
     /** Returns the cluster state from a repository, as an age file. Any node serves it, also outside a swarm. */
     public static final ApiRoute<None, StateFetchRequest, None> FETCH_STATE = ApiRoute.of("POST", "/skep/backup/fetch")
@@ -90,10 +105,11 @@ public final class BackupRoutes {
             .returns(RestoredParts.class);
 
     /** Returns an app to a backup, with its data, images and settings. */
-    public static final ApiRoute<None, AppRestoreReport.Request, AppRestoreReport> RESTORE_APP = ApiRoute.of(
-                    "POST", "/skep/backup/apps/restore")
-            .takes(AppRestoreReport.Request.class)
-            .returns(AppRestoreReport.class);
+    public static final ApiRoute<BackupOverview.Query, AppRestoreReport.Request, AppRestoreReport> RESTORE_APP =
+            ApiRoute.of("POST", "/skep/backup/apps/restore")
+                    .withQuery(BackupOverview.Query.class)
+                    .takes(AppRestoreReport.Request.class)
+                    .returns(AppRestoreReport.class);
 
     /**
      * Gives up a failed restore of a project, so that its containers may start. Its node serves it, also without a

@@ -33,4 +33,11 @@ public record BackupSnapshots(List<Snapshot> snapshots) {
             @OmitEmpty List<String> notes,
             @OmitEmpty List<String> images,
             @OmitEmpty String architecture) {}
+
+    /**
+     * The snapshots that retention does not keep.
+     *
+     * @param snapshots their IDs
+     */
+    public record Expired(List<String> snapshots) {}
 }

@@ -196,6 +196,12 @@ public enum FindingCode {
     PROJECT_CONTAINER_FAILED(Category.SERVICE),
     /** A service of a project runs, but fails the probes of its HTTPS names. */
     PROJECT_UNREACHABLE(Category.SERVICE),
+    /** A project was updated without a restore point, or with one that lacks a database. */
+    PROJECT_NO_RESTORE_POINT(Category.DATA),
+    /** An app keeps its former image, because the owner has rolled an update back. */
+    IMAGE_ROLLED_BACK(Category.IMAGE),
+    /** A project's directory was renamed, so it runs without the volumes that have its former name. */
+    PROJECT_RENAMED(Category.DATA),
     /** A container of a project has no known fault. */
     PROJECT_CONTAINER_STATE(Category.SERVICE),
     /** A node has more projects than it can report. */

@@ -1,6 +1,7 @@
 package io.skep.apitypes.notification;
 
 import io.skep.apitypes.json.JsonName;
+import io.skep.apitypes.json.OmitEmpty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param to the recipients of mails
  * @param caCertificate the server's CA certificate in PEM, if the managers do not trust it
  * @param delaySeconds how long a problem must last before it is sent (default: 120)
+ * @param backups for a heartbeat, whether to send it only while the backups are current
  */
 public record ChannelRequest(
         String type,
@@ -27,7 +29,8 @@ public record ChannelRequest(
         String from,
         List<String> to,
         @JsonName("CACert") String caCertificate,
-        @Nullable Long delaySeconds) {
+        @Nullable Long delaySeconds,
+        @OmitEmpty boolean backups) {
 
     /** Omits the credentials and the URL, which may be one. */
     @Override

@@ -1,5 +1,6 @@
 package io.skep.apitypes.stack;
 
+import io.skep.apitypes.json.OmitEmpty;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -10,9 +11,14 @@ import org.jspecify.annotations.Nullable;
  * @param data whether to restore the copy of the data too
  * @param registryAuths credentials as in {@code X-Registry-Auth}, by repository
  * @param timeoutSeconds the time for the services to become healthy; 300 if omitted, and at most 24 hours
+ * @param rejectImages whether later deployments keep the former images in place of those that it undoes
  */
 public record StackRollbackRequest(
-        @Nullable Long to, boolean data, Map<String, String> registryAuths, long timeoutSeconds) {
+        @Nullable Long to,
+        boolean data,
+        Map<String, String> registryAuths,
+        long timeoutSeconds,
+        @OmitEmpty boolean rejectImages) {
     /**
      * The rollback to preview.
      *

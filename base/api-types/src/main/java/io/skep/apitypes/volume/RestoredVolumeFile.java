@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The result of restoring a file or directory.
  *
- * @param snapshot the short ID of the snapshot
+ * @param snapshot the short ID of the snapshot, or the name of the deployment's copy
  * @param time when it was made
  * @param tag its content, such as {@code state}, {@code registry}, {@code files} or {@code volume=NAME}
  * @param generation for a volume, the generation of its data, if known

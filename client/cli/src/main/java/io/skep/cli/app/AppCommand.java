@@ -32,7 +32,10 @@ public final class AppCommand implements Runnable {
                 .addSubcommand(new AppLifecycleCommand.Start(terminal, skep))
                 .addSubcommand(new AppLifecycleCommand.Stop(terminal, skep))
                 .addSubcommand(new AppLifecycleCommand.Restart(terminal, skep))
-                .addSubcommand(new AppRestoreCommand(terminal))
+                .addSubcommand(new AppHistoryCommand(terminal))
+                .addSubcommand(new AppRollbackCommand(terminal))
+                .addSubcommand(new AppRestoreCommand(terminal, skep))
+                .addSubcommand(new AppForgetCommand(terminal, skep))
                 .addSubcommand(new AppNameCommand(terminal))
                 .addSubcommand(new AppProbeCommand(terminal))
                 .addSubcommand(new AppPolicyCommand(terminal));

@@ -2,6 +2,7 @@ package io.skep.cli.app;
 
 import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.backup.AppRestoreReport;
+import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
@@ -17,7 +18,10 @@ import io.skep.dashboard.report.MayLoseData;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -30,18 +34,33 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Return an app to a backup, with its data, images, settings and project files.",
+            "With PATH, it restores only that file or directory, and restarts nothing.",
             "It prints a plan and asks first. The data and files that it replaces are kept as NAME.replaced-TIME."
         },
-        footer = {"skep app restore photos", "skep app restore photos --at 36h --dry-run"},
+        footer = {
+            "skep app restore photos",
+            "skep app restore photos uploads/2026",
+            "skep app restore photos --at 36h --dry-run"
+        },
         mixinStandardHelpOptions = true)
 final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
+    static final String PATH_HELP =
+            "A path in the app's directory, on its host or in one of its containers, or VOLUME/PATH";
+
     private final CommandContext terminal;
+    private final ToIntFunction<List<String>> skep;
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(paramLabel = "APP", description = NamedApp.HELP)
+    @Parameters(index = "0", paramLabel = "APP", description = NamedApp.HELP)
     private String name = "";
+
+    @Parameters(index = "1", arity = "0..1", paramLabel = "PATH", description = PATH_HELP)
+    private String path = "";
+
+    @Option(names = "--from", paramLabel = "NAME", description = "One of several repositories (default: the first)")
+    private String repository = "";
 
     @Option(names = "--at", paramLabel = "TIME", converter = TimeConverter.class, description = TimeConverter.HELP)
     private @Nullable Instant at;
@@ -63,7 +82,8 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
                     "On a project's node: let its containers start on the data as it is there, after a failed restore, or although it has moved")
     private boolean release;
 
-    AppRestoreCommand(CommandContext terminal) {
+    AppRestoreCommand(CommandContext terminal, ToIntFunction<List<String>> skep) {
+        this.skep = skep;
         this.terminal = terminal;
     }
 
@@ -75,13 +95,16 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (release) {
-            if (dryRun || at != null || !node.isEmpty()) {
+            if (dryRun || at != null || !(node + path + repository).isEmpty()) {
                 throw new IOException("--release takes only the project's name");
             }
             daemon.disableFailover();
             daemon.api().call(BackupRoutes.RELEASE_HOLD.at(name));
             terminal.out().println("Released " + name + ". Check its data, and start it with Docker Compose.");
             return CommandLine.ExitCode.OK;
+        }
+        if (!path.isEmpty()) {
+            return restorePath();
         }
         AppRestoreReport plan = send(at == null ? "" : at.toString(), true);
         print(plan);
@@ -117,11 +140,56 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
         return CommandLine.ExitCode.OK;
     }
 
+    private int restorePath() throws IOException {
+        Optional<List<String>> inVolume = repository.isEmpty() ? inPinnedVolume() : Optional.empty();
+        if (inVolume.isPresent()) {
+            say("This restores " + path + " of " + name + " from a backup, and keeps the present one as old data.");
+            if (!dryRun && !confirmed) {
+                Confirmation.require(terminal, "nothing was changed");
+            }
+            return dryRun
+                    ? CommandLine.ExitCode.OK
+                    : skep.applyAsInt(Stream.of(
+                                    List.of("volume", "restore"),
+                                    daemon.options(),
+                                    at == null ? List.<String>of() : List.of("--at=" + at),
+                                    inVolume.get())
+                            .flatMap(List::stream)
+                            .toList());
+        }
+        AppRestoreReport plan = send(at == null ? "" : at.toString(), true);
+        terminal.report(new CommandPlan.AppRestore(plan));
+        String source = ResponseText.describeSnapshot(plan.snapshot(), plan.time());
+        say(String.join(", ", plan.data()) + " returns to " + source + ". The present one is kept as old data.");
+        ResponseText.printWarnings(terminal, plan.outcome().warnings());
+        if (!dryRun) {
+            if (!confirmed) {
+                Confirmation.require(terminal, "nothing was changed");
+            }
+            AppRestoreReport done = send(plan.time().toString(), false);
+            say("Restored " + path + " from " + source + ".");
+            done.outcome().notes().forEach(note -> say("Note: " + note + "."));
+        }
+        return CommandLine.ExitCode.OK;
+    }
+
+    /** Returns the arguments of {@code skep volume restore} for a path in a stack's volume that has its own backups. */
+    private Optional<List<String>> inPinnedVolume() throws IOException {
+        Optional<AppSummary> stack = NamedApp.stack(daemon.api(), name);
+        return stack.isEmpty()
+                ? Optional.empty()
+                : StackVolumePath.find(daemon.api(), stack.get(), path)
+                        .filter(found -> found.volume().lastBackup() != null)
+                        .map(found -> List.of(
+                                "--path=" + found.inside(), "--", found.volume().name()));
+    }
+
     private AppRestoreReport send(String time, boolean preview) throws IOException {
         return daemon.api()
                 .call(BackupRoutes.RESTORE_APP
                         .at()
-                        .withBody(new AppRestoreReport.Request(name, time, node, false, false, preview)));
+                        .withQuery(new BackupOverview.Query(repository))
+                        .withBody(new AppRestoreReport.Request(name, time, node, path, false, false, preview)));
     }
 
     private void print(AppRestoreReport plan) {

@@ -4,6 +4,7 @@ import io.skep.apitypes.app.AppRoutes;
 import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.app.ProjectSummary;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,20 @@ public sealed interface NamedApp {
             }
         }
         return project(api, name).map(OfProject::new);
+    }
+
+    /** Returns the stack of a name. A node that is no manager knows none. */
+    static Optional<AppSummary> stack(ApiClient api, String name) throws IOException {
+        try {
+            return api.call(AppRoutes.LIST.at()).stream()
+                    .filter(app -> app.name().equals(name))
+                    .findFirst();
+        } catch (ApiStatusException e) {
+            if (e.status() != 503) {
+                throw e;
+            }
+            return Optional.empty();
+        }
     }
 
     static Optional<ProjectSummary> project(ApiClient api, String name) throws IOException {

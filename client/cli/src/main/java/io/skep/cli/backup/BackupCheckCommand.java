@@ -29,6 +29,9 @@ final class BackupCheckCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
+    @Mixin
+    private RepositoryName name = new RepositoryName();
+
     BackupCheckCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -36,14 +39,17 @@ final class BackupCheckCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (format.isJson()) {
-            terminal.printJson(daemon.api().json(BackupRoutes.CHECK.at()));
+            terminal.printJson(daemon.api().json(BackupRoutes.CHECK.at().withQuery(name.query())));
             return CommandLine.ExitCode.OK;
         }
-        BackupCheckReport result = daemon.api().call(BackupRoutes.CHECK.at());
+        BackupCheckReport result = daemon.api().call(BackupRoutes.CHECK.at().withQuery(name.query()));
 
         terminal.out().println("The repository is consistent.");
         terminal.out().println("Part " + result.part() + " of " + result.parts() + " of its data is intact.");
         terminal.out().println("The cluster state in snapshot " + printable(result.snapshot()) + " opens.");
+        if (name.status(daemon.api()).appendOnly()) {
+            terminal.out().println("It is append-only: it has refused to delete a test snapshot.");
+        }
         return CommandLine.ExitCode.OK;
     }
 }

@@ -23,6 +23,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -129,13 +130,27 @@ public final class BackupCommand implements Runnable {
         @Parameters(arity = "0..1", paramLabel = "FILE", description = "Backup file")
         private @Nullable Path file;
 
+        @Mixin
+        private RepositoryName name = new RepositoryName();
+
+        @Option(
+                names = "--expired",
+                description = "Print only the IDs of the snapshots that retention does not keep, for restic forget")
+        private boolean expired;
+
         private ListBackups(CommandContext terminal) {
             this.terminal = terminal;
         }
 
         @Override
         public Integer call() throws IOException {
-            if (file == null) {
+            if (expired) {
+                daemon.api()
+                        .call(BackupRoutes.EXPIRED.at().withQuery(name.query()))
+                        .snapshots()
+                        .forEach(id -> terminal.out().println(printable(id)));
+                return CommandLine.ExitCode.OK;
+            } else if (file == null) {
                 listBackups();
                 return CommandLine.ExitCode.OK;
             }
@@ -157,7 +172,9 @@ public final class BackupCommand implements Runnable {
             if (format.isJson()) {
                 Map<String, @Nullable Object> backups =
                         daemon.api().json(StateBackupRoutes.FILES.at()).fields();
-                backups.putAll(daemon.api().json(BackupRoutes.SNAPSHOTS.at()).fields());
+                backups.putAll(daemon.api()
+                        .json(BackupRoutes.SNAPSHOTS.at().withQuery(name.query()))
+                        .fields());
                 terminal.printJson(backups);
                 return;
             }
@@ -166,8 +183,9 @@ public final class BackupCommand implements Runnable {
             for (StateBackupFiles.File each : local.files()) {
                 terminal.out().println(Times.format(each.time()) + "  " + printable(each.path()));
             }
-            List<BackupSnapshots.Snapshot> snapshots =
-                    daemon.api().call(BackupRoutes.SNAPSHOTS.at()).snapshots();
+            List<BackupSnapshots.Snapshot> snapshots = daemon.api()
+                    .call(BackupRoutes.SNAPSHOTS.at().withQuery(name.query()))
+                    .snapshots();
             if (!snapshots.isEmpty()) {
                 terminal.out().println();
                 terminal.out().println("TIME                  SNAPSHOT  IN THE REPOSITORY");

@@ -33,7 +33,8 @@ import picocli.CommandLine.Option;
         name = "configure",
         description = {
             "Set the restic repository and the schedule, and show what the backups will save.",
-            "A missing repository is created. Settings that you omit keep their values."
+            "A missing repository is created. Settings that you omit keep their values.",
+            "With --name, it adds or changes a further repository, which has its own schedule and retention."
         },
         footer = "skep backup configure --repository /mnt/backup/skep --every 6h",
         mixinStandardHelpOptions = true)
@@ -42,6 +43,9 @@ final class BackupConfigureCommand implements Callable<Integer> {
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
+
+    @Mixin
+    private RepositoryName name = new RepositoryName();
 
     @Mixin
     private RepositoryOptions repository = new RepositoryOptions();
@@ -56,8 +60,14 @@ final class BackupConfigureCommand implements Callable<Integer> {
     @Option(
             names = "--start",
             paramLabel = "HH:MM",
-            description = "A time of day in UTC at which one starts (at first: 03:00)")
+            description = "A time of day at which one starts (at first: 03:00)")
     private @Nullable String start;
+
+    @Option(
+            names = "--time-zone",
+            paramLabel = "ZONE",
+            description = "The time zone of that time, such as Australia/Sydney (at first: the manager's)")
+    private String timeZone = "";
 
     @Option(
             names = "--check-every",
@@ -94,7 +104,8 @@ final class BackupConfigureCommand implements Callable<Integer> {
 
     @Option(
             names = "--disable",
-            description = "Stop backing up, and forget the settings. The repository is not changed")
+            description =
+                    "Stop backing up, to all repositories or the one of --name, and forget the settings. No repository is changed")
     private boolean disable;
 
     @Option(
@@ -111,6 +122,9 @@ final class BackupConfigureCommand implements Callable<Integer> {
         // An invalid time fails before the prompt for the password.
         Long offsetSeconds = start == null ? null : secondOfDay(start);
         RepositoryAccess access = repository.read(terminal, true);
+        if (name.isGiven()) {
+            var _ = name.status(daemon.api());
+        }
         if (access != null && !confirmed) {
             confirmChange(access);
         }
@@ -118,6 +132,7 @@ final class BackupConfigureCommand implements Callable<Integer> {
                 access,
                 seconds(interval),
                 offsetSeconds,
+                timeZone,
                 seconds(checkInterval),
                 seconds(drillInterval),
                 count(keepLast),
@@ -129,7 +144,8 @@ final class BackupConfigureCommand implements Callable<Integer> {
         if (disable && !request.equals(BackupConfiguration.DISABLE)) {
             throw new IOException("--disable takes no other settings");
         }
-        BackupOverview status = daemon.api().call(BackupRoutes.CONFIGURE.at().withBody(request));
+        BackupOverview status = daemon.api()
+                .call(BackupRoutes.CONFIGURE.at().withQuery(name.query()).withBody(request));
         if (status.created()) {
             terminal.out().println("There was no repository at that location, so a new, empty one was created.");
         }
@@ -145,12 +161,13 @@ final class BackupConfigureCommand implements Callable<Integer> {
     }
 
     private void confirmChange(RepositoryAccess next) throws IOException {
-        BackupOverview now = daemon.api().call(BackupRoutes.STATUS.at());
+        BackupOverview now = name.status(daemon.api());
         if (!now.location().equals(next.location())
                 && now.steps().stream().anyMatch(step -> step.lastSuccess() != null)) {
             terminal.out()
-                    .println("The backups are in " + JsonFields.printable(now.location())
-                            + ". They stay there, but Skep cannot restore them until you name that repository again.");
+                    .println(
+                            "The backups are in " + JsonFields.printable(now.location())
+                                    + ". They stay there, but Skep cannot restore them until you name that repository again. To back up to both, add --name NAME.");
             Confirmation.require(terminal, "the repository was not changed");
         }
     }

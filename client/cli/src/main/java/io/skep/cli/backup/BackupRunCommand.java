@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,6 +43,9 @@ final class BackupRunCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
+    @Mixin
+    private RepositoryName name = new RepositoryName();
+
     @Parameters(arity = "0..*", paramLabel = "VOLUME", description = "Back up only these apps, volumes or host paths")
     private List<String> volumes = new ArrayList<>();
 
@@ -56,18 +60,28 @@ final class BackupRunCommand implements Callable<Integer> {
         if (format.isJson()) {
             throw new IOException("--dry-run prints only text; use skep backup status --format json");
         }
-        BackupOverview status = daemon.api().call(BackupRoutes.STATUS.at());
+        BackupOverview status = name.status(daemon.api());
         if (status.location().isEmpty()) {
             throw new IOException("no backup repository is configured; see skep backup configure");
         }
         List<String> steps = volumes.isEmpty()
                 ? status.steps().stream()
                         .map(BackupOverview.Step::name)
-                        .filter(name -> !name.equals("check"))
+                        .filter(step -> !step.equals("check"))
                         .toList()
                 : new VolumeNames(terminal, daemon.api())
-                        .expand(volumes).stream().map(name -> "volume " + name).toList();
-        terminal.present(new CommandPlan.Backup(status.location(), steps), BackupRunCommand::lines);
+                        .expand(volumes).stream()
+                                .map(volume -> "volume " + volume)
+                                .toList();
+        terminal.present(
+                new CommandPlan.Backup(
+                        name.isGiven() || status.repositories().size() < 2
+                                ? status.location()
+                                : status.repositories().stream()
+                                        .map(BackupOverview.Repository::location)
+                                        .collect(Collectors.joining(" and ")),
+                        steps),
+                BackupRunCommand::lines);
     }
 
     private static List<String> lines(CommandPlan.Backup plan) {
@@ -87,6 +101,7 @@ final class BackupRunCommand implements Callable<Integer> {
         JsonView json = daemon.api()
                 .json(BackupRoutes.RUN
                         .at()
+                        .withQuery(name.query())
                         .withBody(
                                 new BackupRunReport.Request(new VolumeNames(terminal, daemon.api()).expand(volumes))));
         BackupRunReport response = BackupRoutes.RUN.response().read(json);
@@ -99,15 +114,15 @@ final class BackupRunCommand implements Callable<Integer> {
 
         int code = CommandLine.ExitCode.OK;
         for (BackupRunReport.Step step : response.steps()) {
-            String name = printable(step.name());
+            String title = printable(step.name());
             if (!step.error().isEmpty()) {
-                terminal.fail(name + ": " + printable(step.error()));
+                terminal.fail(title + ": " + printable(step.error()));
                 code = CommandLine.ExitCode.SOFTWARE;
             } else {
                 terminal.report(new CommandEvent.BackedUp(step.name()));
                 String snapshot = printable(step.snapshot());
                 terminal.out()
-                        .println(name + ": "
+                        .println(title + ": "
                                 + (snapshot.isEmpty()
                                         ? "done"
                                         : "snapshot " + snapshot.substring(0, Math.min(8, snapshot.length()))));

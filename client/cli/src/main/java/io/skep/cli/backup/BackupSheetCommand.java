@@ -11,6 +11,7 @@ import io.skep.provision.recover.StateDownload;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
+import io.skep.wire.ClusterBackups;
 import io.skep.wire.Node;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -56,16 +58,20 @@ final class BackupSheetCommand implements Callable<Integer> {
             throw new IOException("no backup repository is configured; see \"skep backup configure\"");
         }
         StateBackup current = StateDownload.current(daemon.api());
-        BackupSettings settings = current.cluster().getBackups().getSettings();
-        BackupRepository repository = settings.getRepository();
-
+        List<BackupSettings> all = Stream.concat(
+                        Stream.of(current.cluster().getBackups()),
+                        current.cluster().getBackups().getOthersList().stream())
+                .map(ClusterBackups::getSettings)
+                .toList();
         say("Skep recovery sheet of " + current.createdAt().truncatedTo(ChronoUnit.SECONDS));
         say("Keep it away from the cluster's machines."
                 + (secrets ? " Whoever has it can read all data and secrets." : ""));
         say("");
         say("Cluster:    " + current.cluster().getId());
-        say("Repository: " + repository.getLocation());
-        say("Password:   " + (secrets ? settings.getPassword() : BLANK));
+        for (BackupSettings settings : all) {
+            say("Repository: " + settings.getRepository().getLocation());
+            say("Password:   " + (secrets ? settings.getPassword() : BLANK));
+        }
         for (Node node : current.state().nodes().values()) {
             say("Node:       " + DisplayFormat.name(node) + ", "
                     + node.getRole().name().toLowerCase(Locale.ROOT) + ", "
@@ -73,29 +79,16 @@ final class BackupSheetCommand implements Callable<Integer> {
                     + node.getStatus().getAddr());
         }
 
-        Map<String, String> files = credentialFiles(repository);
         say("");
         say("1. Set up a Linux machine of the same architecture, if you can with the lost one's name and address.");
         say("2. Install the Skep client, at least in the cluster's version. Mount the apps' disks where they were.");
-        if (repository.getLocation().startsWith("/")) {
-            say("   Also mount the repository's disk, so that it is at " + repository.getLocation() + ".");
-        } else if (repository.getLocation().startsWith("sftp:")
-                && repository.getSshPrivateKey().isEmpty()) {
-            say("   Give root an ssh key that the SFTP server accepts, and its host key.");
+        for (BackupSettings settings : all) {
+            if (!settings.equals(all.getFirst())) {
+                say("");
+                say("Or, from " + settings.getRepository().getLocation() + ":");
+            }
+            printCommand(settings.getRepository(), current.cluster().getId());
         }
-        say("3. " + (files.isEmpty() ? "Run" : "Save the files below, and run") + " this. It asks for the password.");
-        say("");
-        say("   skep recover --repository " + ShellWords.quote(repository.getLocation()) + " --cluster "
-                + current.cluster().getId()
-                + files.keySet().stream().map(file -> " --" + file + " " + file).collect(Collectors.joining()));
-        files.forEach((file, content) -> {
-            say("");
-            say("The file " + file + ":");
-            (secrets || file.equals("ssh-known-hosts") ? content : BLANK)
-                    .lines()
-                    .forEach(this::say);
-        });
-
         say("");
         for (BackupOverview.App app : Objects.requireNonNullElse(status.apps(), List.<BackupOverview.App>of())) {
             say("App " + app.name() + (app.directory().isEmpty() ? "" : " in " + app.directory()));
@@ -106,6 +99,28 @@ final class BackupSheetCommand implements Callable<Integer> {
             say("Fill in the blanks, or print them with --secrets.");
         }
         return CommandLine.ExitCode.OK;
+    }
+
+    private void printCommand(BackupRepository repository, String clusterId) {
+        Map<String, String> files = credentialFiles(repository);
+        if (repository.getLocation().startsWith("/")) {
+            say("   Also mount the repository's disk, so that it is at " + repository.getLocation() + ".");
+        } else if (repository.getLocation().startsWith("sftp:")
+                && repository.getSshPrivateKey().isEmpty()) {
+            say("   Give root an ssh key that the SFTP server accepts, and its host key.");
+        }
+        say("3. " + (files.isEmpty() ? "Run" : "Save the files below, and run") + " this. It asks for the password.");
+        say("");
+        say("   skep recover --repository " + ShellWords.quote(repository.getLocation()) + " --cluster "
+                + clusterId
+                + files.keySet().stream().map(file -> " --" + file + " " + file).collect(Collectors.joining()));
+        files.forEach((file, content) -> {
+            say("");
+            say("The file " + file + ":");
+            (secrets || List.of("ssh-known-hosts", "repository-ca-cert").contains(file) ? content : BLANK)
+                    .lines()
+                    .forEach(this::say);
+        });
     }
 
     /** Each file has the name of the option that takes it. */
@@ -120,6 +135,13 @@ final class BackupSheetCommand implements Callable<Integer> {
                                     ? ""
                                     : "\nAWS_DEFAULT_REGION=" + repository.getS3Region()));
         }
+        if (!repository.getRestUsername().isEmpty()) {
+            files.put(
+                    "rest-credentials-file",
+                    "RESTIC_REST_USERNAME=" + repository.getRestUsername() + "\nRESTIC_REST_PASSWORD="
+                            + repository.getRestPassword());
+        }
+        files.put("repository-ca-cert", repository.getCaCertificate());
         files.put("ssh-key", repository.getSshPrivateKey());
         files.put("ssh-known-hosts", repository.getSshKnownHosts());
         files.values().removeIf(String::isEmpty);

@@ -15,6 +15,10 @@ import io.skep.common.text.ByteSizes;
 import io.skep.common.text.GoDuration;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -43,18 +47,24 @@ final class BackupStatusCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
+    @Mixin
+    private RepositoryName name = new RepositoryName();
+
     BackupStatusCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() throws IOException {
-        JsonView json = daemon.api().json(BackupRoutes.STATUS.at());
+        JsonView json = daemon.api().json(BackupRoutes.STATUS.at().withQuery(name.query()));
         BackupOverview status = BackupRoutes.STATUS.response().read(json);
         int code = status.steps().stream()
                                 .noneMatch(step -> !step.error().isEmpty()
                                         || step.overdue()
                                         || !step.suspicion().isEmpty())
+                        && (name.isGiven()
+                                || status.repositories().stream()
+                                        .allMatch(each -> each.problem().isEmpty()))
                         && apps(status).stream().allMatch(app -> app.missing().isEmpty() || app.lastBackup() == null)
                 ? CommandLine.ExitCode.OK
                 : CommandLine.ExitCode.SOFTWARE;
@@ -64,6 +74,7 @@ final class BackupStatusCommand implements Callable<Integer> {
         }
 
         printSettings(terminal, status);
+        printRepositories(status.repositories());
         printApps(apps(status));
         List<String> notes = new ArrayList<>();
         apps(status).forEach(app -> notes.addAll(notes(app)));
@@ -78,6 +89,20 @@ final class BackupStatusCommand implements Callable<Integer> {
 
     private static List<BackupOverview.App> apps(BackupOverview status) {
         return Objects.requireNonNullElse(status.apps(), List.of());
+    }
+
+    private void printRepositories(List<BackupOverview.Repository> repositories) {
+        if (repositories.size() < 2) {
+            return;
+        }
+        List<List<String>> rows = new ArrayList<>(List.of(List.of("NAME", "REPOSITORY", "LAST BACKUP", "STATUS")));
+        repositories.forEach(each -> rows.add(List.of(
+                printable(each.name()),
+                printable(each.location()) + (each.appendOnly() ? " (append-only)" : ""),
+                Objects.toString(each.lastBackup(), "never"),
+                each.problem().isEmpty() ? each.lastBackup() == null ? "waiting" : "ok" : printable(each.problem()))));
+        terminal.out().println();
+        TextTable.lines(rows).forEach(terminal.out()::println);
     }
 
     private void printApps(List<BackupOverview.App> apps) {
@@ -156,7 +181,7 @@ final class BackupStatusCommand implements Callable<Integer> {
         terminal.out().println("Repository: " + printable(status.location()));
         terminal.out()
                 .println("Schedule:   "
-                        + (interval.isZero() ? "none" : every(interval) + ", next at " + status.nextRun()));
+                        + (interval.isZero() ? "none" : every(interval) + ", next at " + nextRun(status)));
         if (status.checkIntervalSeconds() != null && !interval.isZero()) {
             Duration checks = Duration.ofSeconds(status.checkIntervalSeconds());
             terminal.out().println("Checks:     " + (checks.isZero() ? "none" : every(checks)));
@@ -172,5 +197,22 @@ final class BackupStatusCommand implements Callable<Integer> {
         terminal.out()
                 .println("Retention:  last %s, %s daily, %s weekly, %s monthly"
                         .formatted(status.keepLast(), status.keepDaily(), status.keepWeekly(), status.keepMonthly()));
+        if (status.appendOnly()) {
+            terminal.out()
+                    .println(
+                            "The repository is append-only, so no node can delete a backup, and Skep removes no old ones.");
+            terminal.out()
+                    .println("To free their space, run this on its server: skep backup ls --expired"
+                            + (status.repositories().size() > 1 ? " --name " + printable(status.name()) : "")
+                            + " | xargs -r restic --repo DIRECTORY forget --prune");
+        }
+    }
+
+    private static String nextRun(BackupOverview status) {
+        Instant next = Objects.requireNonNull(status.nextRun());
+        ZonedDateTime local = next.atZone(ZoneId.of(status.timeZone().isEmpty() ? "UTC" : status.timeZone()));
+        return local.getOffset().equals(ZoneOffset.UTC)
+                ? next.toString()
+                : next + " (" + local.toLocalTime() + " in " + local.getZone() + ")";
     }
 }

@@ -25,7 +25,8 @@ final class RepositoryOptions {
     @Option(
             names = "--repository",
             paramLabel = "LOCATION",
-            description = "restic repository: a directory on the nodes, sftp:USER@HOST:PATH or s3:https://HOST/BUCKET")
+            description =
+                    "restic repository: a directory on the nodes, sftp:USER@HOST:PATH, s3:https://HOST/BUCKET or rest:https://HOST/PATH")
     private @Nullable String location;
 
     @Option(
@@ -53,6 +54,18 @@ final class RepositoryOptions {
             paramLabel = "FILE",
             description = "The SFTP server's host keys, as ssh-keyscan prints them (default: root's on each node)")
     private @Nullable Path knownHostsFile;
+
+    @Option(
+            names = "--rest-credentials-file",
+            paramLabel = "FILE",
+            description = "File that sets RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD (default: the environment)")
+    private @Nullable Path restFile;
+
+    @Option(
+            names = "--repository-ca-cert",
+            paramLabel = "FILE",
+            description = "CA certificate of the S3 or REST server, if the nodes do not trust it")
+    private @Nullable Path caFile;
 
     boolean isGiven() {
         return location != null;
@@ -83,13 +96,17 @@ final class RepositoryOptions {
     @Nullable
     RepositoryAccess read(CommandContext terminal, boolean confirm) throws IOException {
         if (location == null) {
-            if (Stream.of(passwordFile, s3File, sshKeyFile, knownHostsFile).anyMatch(file -> file != null)) {
+            if (Stream.of(passwordFile, s3File, sshKeyFile, knownHostsFile, restFile, caFile)
+                    .anyMatch(file -> file != null)) {
                 throw new IOException("repository credentials need --repository");
             }
             return null;
         }
         Map<String, String> s3 =
                 s3File != null ? variables(s3File) : location.startsWith("s3:") ? terminal.environment() : Map.of();
+        Map<String, String> rest = restFile != null
+                ? variables(restFile)
+                : location.startsWith("rest:") ? terminal.environment() : Map.of();
         String sshKey = sshKeyFile == null ? "" : SecretInput.read(sshKeyFile);
         if (sshKeyFile != null && !sshKey.contains("PRIVATE KEY-----")) {
             throw new IOException(sshKeyFile + " is not an SSH private key");
@@ -102,7 +119,10 @@ final class RepositoryOptions {
                 s3.getOrDefault("AWS_SECRET_ACCESS_KEY", ""),
                 s3.getOrDefault("AWS_DEFAULT_REGION", ""),
                 sshKey,
-                knownHosts);
+                knownHosts,
+                rest.getOrDefault("RESTIC_REST_USERNAME", ""),
+                rest.getOrDefault("RESTIC_REST_PASSWORD", ""),
+                caFile == null ? "" : SecretInput.read(caFile));
     }
 
     /** Reads a shell's or Docker's environment file, or an AWS credentials file with one profile. */

@@ -1,6 +1,7 @@
 package io.skep.cli.engine;
 
 import io.skep.apitypes.volume.DataOperation;
+import io.skep.apitypes.volume.RestoredVolumeFile;
 import io.skep.cli.command.CommandContext;
 import java.time.Instant;
 import java.util.List;
@@ -24,5 +25,20 @@ public final class ResponseText {
                 + JsonFields.printable(operation.description()
                         + (operation.automatic() ? " (automatic)" : "")
                         + (blocker == null ? "" : ", for " + blocker.description()));
+    }
+
+    /** Says where the former version of a restored path is. */
+    public static void printOldData(CommandContext terminal, RestoredVolumeFile response) {
+        String former = !response.keptVolume().isEmpty()
+                ? "in volume " + response.keptVolume()
+                : !response.keptHostPath().isEmpty()
+                        ? response.keptHostPath() + " on node " + response.node()
+                        : response.replaced();
+        if (!former.isEmpty()) {
+            terminal.out()
+                    .println("The old data is " + JsonFields.printable(former)
+                            + "; a process that has it open uses it until it restarts.");
+        }
+        printWarnings(terminal, response.warnings());
     }
 }

@@ -87,6 +87,11 @@ final class NotifyAddCommand implements Callable<Integer> {
             description = "How long a problem must last before it is sent (default: 2m)")
     private @Nullable Duration delay;
 
+    @Option(
+            names = "--backups",
+            description = "Send a heartbeat only while the backups in all repositories are current")
+    private boolean backups;
+
     NotifyAddCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -105,7 +110,8 @@ final class NotifyAddCommand implements Callable<Integer> {
                 from,
                 to,
                 caCertificate == null ? "" : SecretInput.read(caCertificate),
-                delay == null ? null : delay.toSeconds());
+                delay == null ? null : delay.toSeconds(),
+                backups);
         String change = JsonEnums.name(daemon.api()
                 .call(NotificationRoutes.PUT.at(name).withBody(channel))
                 .change());

@@ -120,17 +120,7 @@ final class VolumeRestoreCommand implements Callable<Integer>, MayLoseData {
         terminal.out()
                 .println("Restored " + file + " in volume " + name + " from "
                         + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
-        String former = !response.keptVolume().isEmpty()
-                ? "in volume " + response.keptVolume()
-                : !response.keptHostPath().isEmpty()
-                        ? response.keptHostPath() + " on node " + response.node()
-                        : response.replaced();
-        if (!former.isEmpty()) {
-            terminal.out()
-                    .println("The old data is " + printable(former)
-                            + "; a process that has it open uses it until it restarts.");
-        }
-        ResponseText.printWarnings(terminal, response.warnings());
+        ResponseText.printOldData(terminal, response);
     }
 
     private VolumeRestorePreview preview() throws IOException {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Asks the leader to undo a deployment of a stack, and follows that. */
@@ -89,14 +90,26 @@ public final class StackRollback {
      */
     public @Nullable StackDeployment submit(@Nullable Long number, boolean data, RegistryLogins logins)
             throws IOException {
+        return submit(auths -> new StackRollbackRequest(number, data, auths, waiting.timeoutSeconds(), false), logins);
+    }
+
+    /** Like {@link #submit}, and keeps the images that it undoes away afterwards. */
+    public @Nullable StackDeployment reject(@Nullable Long number, boolean data) throws IOException {
+        return submit(
+                auths -> new StackRollbackRequest(number, data, auths, waiting.timeoutSeconds(), true),
+                RegistryLogins.NONE);
+    }
+
+    private @Nullable StackDeployment submit(
+            Function<Map<String, String>, StackRollbackRequest> request, RegistryLogins logins) throws IOException {
         Map<String, String> auths = new TreeMap<>();
         for (JsonView service : api.list("services", stack)) {
             String image = service.text("Spec", SpecEdits.TASK, SpecEdits.CONTAINER, "Image");
             auths.put(UpdatedImages.repository(image), logins.headerFor(image));
         }
         auths.values().removeIf(String::isEmpty);
-        StackRollbackRequest request = new StackRollbackRequest(number, data, auths, waiting.timeoutSeconds());
-        StackDeployment update = api.call(DeploymentRoutes.ROLL_BACK.at(stack).withBody(request));
+
+        StackDeployment update = api.call(DeploymentRoutes.ROLL_BACK.at(stack).withBody(request.apply(auths)));
         return update.id().isEmpty() ? null : update;
     }
 

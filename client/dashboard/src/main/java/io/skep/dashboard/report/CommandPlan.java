@@ -1,5 +1,7 @@
 package io.skep.dashboard.report;
 
+import io.skep.apitypes.app.AppRollback;
+import io.skep.apitypes.app.ForgottenApp;
 import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.BackupSnapshots;
 import io.skep.apitypes.balance.RebalanceForecast;
@@ -155,6 +157,24 @@ public sealed interface CommandPlan extends CommandEvent {
         @Override
         public List<DataLoss> losses() {
             return List.of(new DataLoss(Kind.WRITES_SINCE_BACKUP, List.of(volume), "", backup.time()));
+        }
+    }
+
+    /** Returns a project to a restore point. */
+    record ProjectRollback(AppRollback rollback) implements CommandPlan {
+        @Override
+        public List<DataLoss> losses() {
+            return rollback.data().isEmpty()
+                    ? List.of()
+                    : List.of(new DataLoss(Kind.WRITES_SINCE_DEPLOYMENT, rollback.data(), "", rollback.time()));
+        }
+    }
+
+    /** Deletes an app for good. */
+    record Forget(ForgottenApp app) implements CommandPlan {
+        @Override
+        public List<DataLoss> losses() {
+            return List.of(DataLoss.of(Kind.DELETED, app.app()));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.provision.apply;
 
+import com.google.common.collect.Maps;
 import io.skep.apitypes.backup.BackupConfiguration;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.RepositoryAccess;
@@ -444,7 +445,8 @@ public final class Provisioner {
     }
 
     private RepositoryAccess repository(Inventory.BackupTarget backup) throws IOException {
-        Map<String, String> variables = backup.repository().startsWith("s3:") ? local.variables() : Map.of();
+        Map<String, String> variables = Maps.filterKeys(
+                local.variables(), key -> backup.repository().startsWith(key.startsWith("AWS_") ? "s3:" : "rest:"));
         String password = local.variables().getOrDefault("RESTIC_PASSWORD", "");
         if (password.isBlank()) {
             Path file = local.directory().repositoryPassword();
@@ -462,7 +464,10 @@ public final class Provisioner {
                 variables.getOrDefault("AWS_SECRET_ACCESS_KEY", ""),
                 variables.getOrDefault("AWS_DEFAULT_REGION", ""),
                 sftp.privateKey(),
-                sftp.knownHosts());
+                sftp.knownHosts(),
+                variables.getOrDefault("RESTIC_REST_USERNAME", ""),
+                variables.getOrDefault("RESTIC_REST_PASSWORD", ""),
+                "");
     }
 
     private void printWarnings(List<String> warnings) {

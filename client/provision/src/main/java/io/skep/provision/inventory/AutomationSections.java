@@ -84,6 +84,7 @@ public record AutomationSections(
         List<String> to = keys.value("to", value -> texts(value, "a recipient")).orElse(List.of());
         Value<String> caCert = keys.file("ca-cert-file");
         Long delaySeconds = keys.seconds("delay").orElse(null);
+        boolean backups = keys.value("backups", value -> flag(value, "backups")).orElse(false);
         ApiSettings<ChannelRequest> settings = keys.checked(
                 () -> new ChannelRequest(
                         type,
@@ -94,7 +95,8 @@ public record AutomationSections(
                         from,
                         to,
                         caCert.read(),
-                        delaySeconds),
+                        delaySeconds,
+                        backups),
                 "type");
         if ((channel.get("url") == null) == (channel.get("url-file") == null)) {
             throw channel.position().error("a notification channel needs either url or url-file");

@@ -59,6 +59,7 @@ public record Inventory(
                     repository,
                     intervalSeconds,
                     offsetSeconds,
+                    "",
                     null,
                     drillIntervalSeconds,
                     keepLast,

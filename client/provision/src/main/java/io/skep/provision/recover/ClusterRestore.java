@@ -116,7 +116,10 @@ public final class ClusterRestore {
                 stored.getS3SecretAccessKey(),
                 stored.getS3Region(),
                 stored.getSshPrivateKey(),
-                stored.getSshKnownHosts());
+                stored.getSshKnownHosts(),
+                stored.getRestUsername(),
+                stored.getRestPassword(),
+                stored.getCaCertificate());
     }
 
     private void restoreFiles() {

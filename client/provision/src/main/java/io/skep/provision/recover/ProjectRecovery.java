@@ -165,6 +165,7 @@ final class ProjectRecovery {
                                 app.getNodeId() + "/" + app.getName(),
                                 at == null ? "" : at.toString(),
                                 targets.getOrDefault(app, ""),
+                                "",
                                 choice != Existing.REPLACE,
                                 choice == Existing.REPORT,
                                 false)));

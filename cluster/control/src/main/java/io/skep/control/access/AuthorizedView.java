@@ -205,8 +205,9 @@ public final class AuthorizedView implements ClusterState.View {
         Service dumped = whole.services().byName(DumpFailure.serviceName(error));
         Annotations annotations = dumped == null ? null : dumped.getSpec().getAnnotations();
         boolean seesOutput = annotations != null && rights.canSeeEnvironment(rights.roleFor(annotations), annotations);
-        VolumeRecord.Builder shown =
-                volume.toBuilder().setBackupError(seesOutput ? error : DumpFailure.withoutOutput(error));
+        VolumeRecord.Builder shown = volume.toBuilder()
+                .clearOtherBackups()
+                .setBackupError(seesOutput ? error : DumpFailure.withoutOutput(error));
         if (volume.hasJob()) {
             shown.getJobBuilder().clearDumps().clearOrigin().clearError();
         }

@@ -33,7 +33,7 @@ public final class StackUpdatePolicy {
                 active != null
                         && active.getCaller().getName().equals(rights.callerName())
                         && operates(state, rights, active);
-            case ROLL_BACK, DELETE_COPY, PUT_SOURCE, CHANGE_NOT_SET -> false;
+            case ROLL_BACK, DELETE_COPY, PUT_SOURCE, ALLOW_IMAGES, CHANGE_NOT_SET -> false;
         };
         return allowed ? null : denial(state, rights, change.getStack());
     }

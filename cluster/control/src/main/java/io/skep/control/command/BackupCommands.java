@@ -2,6 +2,7 @@ package io.skep.control.command;
 
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.volume.BackupRecords;
+import io.skep.control.data.volume.BackupRepositories;
 import io.skep.control.data.volume.BackupRules;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -23,6 +24,7 @@ import io.skep.wire.CommandResult;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
@@ -35,6 +37,24 @@ final class BackupCommands {
     }
 
     CommandResult update(Transaction transaction, Instant now, UpdateBackups command) {
+        String name = command.getRepository();
+        if (name.isEmpty() && command.hasDisable()) {
+            for (String each : BackupRepositories.names(transaction.state())) {
+                var _ = BackupRepositories.change(transaction, now, each, view -> apply(view, now, command));
+            }
+            return CommandResults.empty();
+        } else if (name.isEmpty()) {
+            return apply(transaction, now, command);
+        }
+        CommandResult result = BackupRepositories.change(transaction, now, name, view -> apply(view, now, command));
+        List<String> names = BackupRepositories.names(transaction.state());
+        if (!names.isEmpty() && !names.contains(BackupRepositories.first(transaction.state()))) {
+            BackupRepositories.makeFirst(transaction, names.getFirst());
+        }
+        return result;
+    }
+
+    private CommandResult apply(Transaction transaction, Instant now, UpdateBackups command) {
         Cluster cluster = Lookups.requireCluster(transaction.state());
         ClusterBackups.Builder backups = cluster.getBackups().toBuilder();
         if (!backups.hasSettings() && !command.hasSettings() && !command.hasDisable() && !command.hasRule()) {
@@ -95,6 +115,10 @@ final class BackupCommands {
                 if (command.getSettings().getIntervalSeconds() > 0) {
                     Rehearsal.refuse(transaction.state(), "schedule backups");
                 }
+                if (!command.getRepository().isEmpty()) {
+                    cluster = OlderNodes.withCurrentLevel(transaction.state(), cluster, "a further backup repository");
+                }
+                requireRoom(backups, command.getSettings());
                 // The nodes' key identifies a repository, also after it was moved or copied.
                 if (!keyId(command.getSettings()).equals(keyId(backups.getSettings()))) {
                     forgetResults(transaction, now, backups);
@@ -104,7 +128,16 @@ final class BackupCommands {
             }
             case CANCEL -> cancel(transaction, now, backups, command.getCancel());
             case DISABLE -> {
-                backups.clear().addAllRules(cluster.getBackups().getRulesList());
+                if (backups.getOthersCount() > 0) {
+                    forgetResults(transaction, now, backups);
+                }
+                backups.clear()
+                        .addAllRules(cluster.getBackups().getRulesList())
+                        .addAllOthers(cluster.getBackups().getOthersList());
+                if (backups.getOthersCount() > 0) {
+                    backups.setName(cluster.getBackups().getName())
+                            .setCancellations(cluster.getBackups().getCancellations() + 1);
+                }
                 for (VolumeRecord volume : transaction.state().volumes().values()) {
                     if (!volume.getBackupError().isEmpty()) {
                         transaction.put(
@@ -113,6 +146,7 @@ final class BackupCommands {
                     }
                 }
             }
+            case FORGET_PROJECT -> ProjectBackups.forget(backups, command.getForgetProject());
             case STEP_RESULT -> record(backups, command.getStepResult(), now);
             case RUN_COMPLETED -> backups.setLastRun(command.getRunCompleted());
             case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
@@ -149,6 +183,25 @@ final class BackupCommands {
         }
         transaction.put(Kind.VOLUME, BackupRecords.accepted(volume));
         return volume.getLastBackup().getSnapshot();
+    }
+
+    private static void requireRoom(ClusterBackups.Builder backups, BackupSettings settings) {
+        if (backups.getOthersCount() >= BackupRepositories.REPOSITORIES_MAX) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    "a cluster has at most " + BackupRepositories.REPOSITORIES_MAX
+                            + " backup repositories; remove one with \"skep backup configure --name NAME --disable\"");
+        }
+        for (ClusterBackups other : backups.getOthersList()) {
+            if (other.getSettings()
+                    .getRepository()
+                    .getLocation()
+                    .equals(settings.getRepository().getLocation())) {
+                throw new CommandException(
+                        Code.ALREADY_EXISTS,
+                        "that location is repository " + BackupRepositories.name(other) + " already; choose another");
+            }
+        }
     }
 
     private static String keyId(BackupSettings settings) {
@@ -203,7 +256,8 @@ final class BackupCommands {
         BackupSettings before = backups.getSettings();
         if (!backups.hasSettings()
                 || before.getIntervalSeconds() != settings.getIntervalSeconds()
-                || before.getOffsetSeconds() != settings.getOffsetSeconds()) {
+                || before.getOffsetSeconds() != settings.getOffsetSeconds()
+                || !before.getTimeZone().equals(settings.getTimeZone())) {
             backups.setSince(ProtoTimes.timestamp(now));
         }
         backups.setSettings(settings);

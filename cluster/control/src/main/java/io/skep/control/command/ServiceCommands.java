@@ -5,6 +5,7 @@ import io.skep.control.data.mount.ImageVolumeTargets;
 import io.skep.control.data.mount.VolumeLabels;
 import io.skep.control.data.protect.ProtectionCommands;
 import io.skep.control.data.volume.BackupLabels;
+import io.skep.control.deployment.update.RejectedServiceImages;
 import io.skep.control.deployment.update.UpdateMode;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -122,7 +123,9 @@ final class ServiceCommands {
         if (!request.hasSpec()) {
             throw Lookups.invalidArgument();
         }
-        ServiceSpec spec = ListOrder.keep(checked(state, service.getId(), request.getSpec()), service.getSpec());
+        ServiceSpec spec = ListOrder.keep(
+                checked(state, service.getId(), RejectedServiceImages.without(service, request.getSpec())),
+                service.getSpec());
         if (!spec.getAnnotations()
                 .getName()
                 .equals(service.getSpec().getAnnotations().getName())) {
@@ -137,6 +140,8 @@ final class ServiceCommands {
                 .setPreviousSpecVersion(service.getSpecVersion())
                 .setSpec(spec)
                 .setSpecVersion(request.getServiceVersion())
+                .clearRejectedImages()
+                .addAllRejectedImages(RejectedServiceImages.after(service, spec))
                 .setRepeats(service.getRepeats() || ComposeBehaviour.becomesWorker(state, service, spec))
                 .clearUpdateStatus();
         if (isJob(spec)) {

@@ -274,6 +274,16 @@ public final class ProjectBackups {
                 .setSucceededAt(ProtoTimes.timestamp(now));
     }
 
+    public static void forget(ClusterBackups.Builder backups, String key) {
+        List<ProjectBackup> others = backups.getProjectsList().stream()
+                .filter(each -> !each.getKey().equals(key))
+                .toList();
+        List<DrillRecord> drills = backups.getDrillsList().stream()
+                .filter(each -> !each.getApp().equals(key))
+                .toList();
+        backups.clearProjects().addAllProjects(others).clearDrills().addAllDrills(drills);
+    }
+
     private static ProjectBackup.Builder require(ClusterBackups.Builder backups, String key) {
         return backups.getProjectsBuilderList().stream()
                 .filter(each -> each.getKey().equals(key))
@@ -325,25 +335,38 @@ public final class ProjectBackups {
         List.copyOf(record.getFormerNodesMap().keySet()).stream()
                 .filter(id -> state.nodes().get(id) == null)
                 .forEach(record::removeFormerNodes);
-        move(backups, record.putFormerNodes(record.getNodeId(), record.getGeneration()), change.getNodeId());
+        String lost = record.getNodeId();
+        for (ClusterBackups.Builder other : backups.getOthersBuilderList()) {
+            nextGeneration(other, lost, record.getName())
+                    .ifPresent(
+                            next -> move(other, next.putFormerNodes(lost, next.getGeneration()), change.getNodeId()));
+        }
+        move(backups, record.putFormerNodes(lost, record.getGeneration()), change.getNodeId());
     }
 
     /** Gives a project's HTTPS names and the record of its backups to the node that has it now. */
     public static void follow(Transaction transaction, String project, String fromId, String toId) {
         moveNames(transaction, project, fromId, toId);
         Cluster.Builder cluster = Lookups.requireCluster(transaction.state()).toBuilder();
-        all(transaction.state()).stream()
-                .filter(each -> isAt(each, fromId, project))
+        for (ClusterBackups.Builder backups : Stream.concat(
+                        Stream.of(cluster.getBackupsBuilder()),
+                        cluster.getBackupsBuilder().getOthersBuilderList().stream())
+                .toList()) {
+            nextGeneration(backups, fromId, project).ifPresent(record -> {
+                move(backups, record, toId);
+                transaction.put(Kind.CLUSTER, cluster.build());
+            });
+        }
+    }
+
+    private static Optional<ProjectBackup.Builder> nextGeneration(
+            ClusterBackups.Builder backups, String nodeId, String project) {
+        return backups.getProjectsList().stream()
+                .filter(each -> isAt(each, nodeId, project))
                 .findFirst()
-                .ifPresent(record -> {
-                    move(
-                            cluster.getBackupsBuilder(),
-                            record.toBuilder()
-                                    .setGeneration(record.getGeneration() + 1)
-                                    .clearStartedAt(),
-                            toId);
-                    transaction.put(Kind.CLUSTER, cluster.build());
-                });
+                .map(record -> record.toBuilder()
+                        .setGeneration(record.getGeneration() + 1)
+                        .clearStartedAt());
     }
 
     private static void move(ClusterBackups.Builder backups, ProjectBackup.Builder record, String nodeId) {

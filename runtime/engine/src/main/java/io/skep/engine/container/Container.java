@@ -285,6 +285,7 @@ public final class Container implements CommitSource {
     public void start() {
         freezer.awaitBriefPause();
         gate.homes().require(record());
+        gate.updates().starting(record());
         boolean stopped =
                 stored.status() == ContainerStatus.EXITED && record().getState().getStopRequested();
         if (!stopped || !taskLink.startAgain(!firstExit.isDone())) {
@@ -598,11 +599,15 @@ public final class Container implements CommitSource {
 
     // ---- stop, signals, pause and updates
 
+    /** Returns whether a client's signal is the one that asks the container to stop. */
+    public boolean isStoppedBy(String signal) {
+        return SignalNames.number(signal, SignalNames.KILL)
+                == SignalNames.number(record().getConfig().getStopSignal(), SignalNames.TERM);
+    }
+
     /** Records that a client is about to signal a task's container, if that is the signal to stop it, or SIGKILL. */
     public void recordKillRequest(String signal) {
-        int number = SignalNames.number(signal, SignalNames.KILL);
-        if (number == SignalNames.KILL
-                || number == SignalNames.number(record().getConfig().getStopSignal(), SignalNames.TERM)) {
+        if (isStoppedBy(signal) || SignalNames.number(signal, SignalNames.KILL) == SignalNames.KILL) {
             recordStopRequest(signal);
         }
     }

@@ -10,6 +10,7 @@ import io.skep.engine.gate.ProjectHomes;
 import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gate.StartGate;
 import io.skep.engine.gate.StartRefusal;
+import io.skep.engine.gate.UpdateWatch;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.log.TaskLogs;
@@ -49,6 +50,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -217,6 +219,14 @@ public final class Containers {
         return gate.holds();
     }
 
+    public UpdateWatch updates() {
+        return gate.updates();
+    }
+
+    public void setUpdates(Supplier<UpdateWatch> watch) {
+        gate.setUpdates(watch);
+    }
+
     public ProjectHomes homes() {
         return gate.homes();
     }
@@ -295,7 +305,12 @@ public final class Containers {
      * @param platform such as linux/arm64, or empty for the host's
      */
     public Container create(String name, CreateContainer request, String platform) {
-        Image image = images.require(request.getConfig().getImage(), platform);
+        return createFrom(request.getConfig().getImage(), name, request, platform);
+    }
+
+    /** Like {@link #create}, from another image than the request names. */
+    public Container createFrom(String reference, String name, CreateContainer request, String platform) {
+        Image image = images.require(reference, platform);
         try {
             return create(name, request, image);
         } catch (EngineException e) {
@@ -326,6 +341,11 @@ public final class Containers {
             throw EngineException.conflict("container " + former.getId() + " already exists");
         }
         Image image = images.require(request.getConfig().getImage(), "");
+        gate.updates()
+                .restoring(former.toBuilder()
+                        .setConfig(request.getConfig())
+                        .setHostConfig(request.getHostConfig())
+                        .build());
         // An adoption that was undone has set only its record aside.
         new ContainerStorage(former.getId(), context.containerd(), context.layers()).delete();
         context.taskLogs().releaseId(former.getId());

@@ -11,7 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.List;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -50,6 +52,18 @@ public final class TreeMirror implements Closeable {
         this(roots, directory, clock, new Selection() {});
     }
 
+    /** Creates a mirror of trees without their holes. Each copy has its tree's index as its name. */
+    public static TreeMirror of(List<PartialTree> trees, Path directory) throws IOException {
+        SortedMap<String, Path> roots = new TreeMap<>();
+        trees.forEach(tree -> roots.put(Integer.toString(roots.size()), tree.entrance()));
+        return new TreeMirror(roots, directory, InstantSource.system(), new Selection() {
+            @Override
+            public boolean omits(String path) {
+                return trees.get(Integer.parseInt(path.split("/", 2)[0])).omits(path);
+            }
+        });
+    }
+
     TreeMirror(SortedMap<String, Path> roots, Path directory, InstantSource clock, Selection selection)
             throws IOException {
         this.selection = selection;
@@ -81,7 +95,8 @@ public final class TreeMirror implements Closeable {
         new SpaceGuard(directory, advice).require(size.bytes());
     }
 
-    private static boolean hasReflinks(Collection<Path> roots, Path directory) throws IOException {
+    /** Returns whether copies in a directory would share the disk space of their originals. */
+    public static boolean hasReflinks(Collection<Path> roots, Path directory) throws IOException {
         for (Path root : roots) {
             if (!Files.getAttribute(root, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"))) {
                 return false;

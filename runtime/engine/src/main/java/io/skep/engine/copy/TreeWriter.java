@@ -97,6 +97,8 @@ final class TreeWriter implements Closeable {
         long size = entry.getMetadata().getSize();
         if (openFile().cloneFrom(source)) {
             writtenBytes = size;
+            // XFS would copy and write the last block for a truncation that changes nothing.
+            writtenEnd = openFile().status().sizeBytes() == size ? size : 0;
         } else {
             long offset = nextData(source, 0);
             while (offset < size) {

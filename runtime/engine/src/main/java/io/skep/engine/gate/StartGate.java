@@ -30,6 +30,8 @@ public final class StartGate {
     private final StackDataRule stackData;
     private final List<StartRule> rules;
 
+    private volatile Supplier<UpdateWatch> updates = () -> UpdateWatch.NONE;
+
     /** The IDs of the containers with a permit. */
     private final Set<String> starting = new HashSet<>();
 
@@ -51,6 +53,14 @@ public final class StartGate {
         this.homes = new ProjectHomes(stackClaims, holds, runDirectory.resolve("confirmed-projects"));
         this.stackData = new StackDataRule(stackClaims, locations);
         this.rules = List.of(stackData, new TaskWriterRule(volumes), new SecondServerRule(locations));
+    }
+
+    public UpdateWatch updates() {
+        return updates.get();
+    }
+
+    public void setUpdates(Supplier<UpdateWatch> watch) {
+        updates = watch;
     }
 
     public HeldData holds() {

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -198,23 +199,37 @@ public final class LiveFiles {
     }
 
     /**
-     * Like {@link #install}, from another file system. The tree is first copied into the volume, as an archive, whose
-     * extraction no container can redirect.
+     * Like {@link #install}, from another file system, and from a tree that stays as it is. The path is first copied
+     * into the volume, as an archive, whose extraction no container can redirect.
      */
     public String installCopy(String path, LiveFiles staged) throws IOException, InterruptedException {
         try (Closeable _ = this::deleteStaging) {
             deleteStaging();
-            staged.copyTo("", root, STAGING);
+            var _ = staged.describe(path);
+            for (int end = 0; end >= 0; end = path.indexOf('/', end + 1)) {
+                staged.copyTo(
+                        path.substring(0, end),
+                        _ -> false,
+                        root,
+                        STAGING + (end == 0 ? "" : "/") + path.substring(0, end));
+            }
+            staged.copyTo(path, _ -> true, root, STAGING + "/" + path);
             return install(path, new LiveFiles(volume, root.resolve(STAGING)));
         }
     }
 
-    /** Durably copies a path to an entry of a directory. */
-    private void copyTo(String path, Path directory, String name) throws IOException, InterruptedException {
+    /**
+     * Durably copies a path to an entry of a directory.
+     *
+     * @param enters as for {@link TreeArchive#write}
+     */
+    private void copyTo(String path, LongPredicate enters, Path directory, String name)
+            throws IOException, InterruptedException {
         Pipe pipe = Pipe.open();
         FutureTask<Boolean> sender = new FutureTask<>(() -> {
-            try (OutputStream out = Channels.newOutputStream(pipe.sink())) {
-                archive(path, name, out);
+            try (OutputStream out = Channels.newOutputStream(pipe.sink());
+                    Entry entry = resolve(path)) {
+                TreeArchive.write(entry, name, enters, out);
             }
             return true;
         });
@@ -245,7 +260,7 @@ public final class LiveFiles {
             } catch (AtomicMoveNotSupportedException _) {
                 requireCopyable(root.resolve(FileNames.path(path)), directory);
                 try (Closeable _ = () -> AtomicFiles.deleteTree(directory.resolve(STAGING))) {
-                    copyTo(path, directory, STAGING);
+                    copyTo(path, _ -> true, directory, STAGING);
                     Files.move(directory.resolve(STAGING), target, StandardCopyOption.ATOMIC_MOVE);
                 }
                 DiskSync.directory(directory);

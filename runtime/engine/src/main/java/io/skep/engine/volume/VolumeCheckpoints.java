@@ -48,7 +48,12 @@ public final class VolumeCheckpoints {
 
     /** Returns whether a volume has a checkpoint that has not been restored. */
     public boolean isRestorable(Volume volume, String id) throws IOException {
-        return Files.isDirectory(directory(volume, id).resolve(LocalDriver.DATA));
+        return Files.isDirectory(data(volume, id));
+    }
+
+    /** Returns the place of a checkpoint's data. */
+    public Path data(Volume volume, String id) throws IOException {
+        return directory(volume, id).resolve(LocalDriver.DATA);
     }
 
     /** Makes a checkpoint of a {@linkplain VolumeStaging staged} directory, whose content is on disk. */

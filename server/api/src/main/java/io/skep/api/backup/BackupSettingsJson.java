@@ -3,6 +3,8 @@ package io.skep.api.backup;
 import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.BackupConfiguration;
 import io.skep.wire.BackupSettings;
+import java.time.DateTimeException;
+import java.time.ZoneId;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,7 @@ final class BackupSettingsJson {
     static final BackupSettings DEFAULTS = BackupSettings.newBuilder()
             .setIntervalSeconds(DAY_SECONDS)
             .setOffsetSeconds(3 * 3600)
+            .setTimeZone(ZoneId.systemDefault().getId().replace("Etc/UTC", "UTC"))
             .setKeepLast(3)
             .setKeepDaily(7)
             .setKeepWeekly(4)
@@ -40,6 +43,14 @@ final class BackupSettingsJson {
                 0,
                 366 * DAY_SECONDS,
                 settings::setDrillIntervalSeconds);
+        try {
+            if (!in.timeZone().isEmpty()) {
+                settings.setTimeZone(ZoneId.of(in.timeZone()).getId());
+            }
+        } catch (DateTimeException _) {
+            throw new ApiException(
+                    400, "invalid time zone " + in.timeZone() + ": expected one such as Australia/Sydney or UTC");
+        }
         read(in.keepLast(), "KeepLast", 1, KEEP_MAX, settings::setKeepLast);
         read(in.keepDaily(), "KeepDaily", 0, KEEP_MAX, settings::setKeepDaily);
         read(in.keepWeekly(), "KeepWeekly", 0, KEEP_MAX, settings::setKeepWeekly);

@@ -13,18 +13,12 @@ import io.skep.apitypes.backup.BackupCheckReport;
 import io.skep.apitypes.backup.BackupConfiguration;
 import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.backup.BackupRoutes;
-import io.skep.apitypes.backup.BackupRunReport;
 import io.skep.apitypes.backup.BackupSnapshots;
 import io.skep.apitypes.backup.RestoredSnapshot;
 import io.skep.apitypes.backup.StateFetchRequest;
 import io.skep.apitypes.backup.VolumeRestorePreview;
 import io.skep.apitypes.backup.VolumeRestoreReport;
-import io.skep.backup.app.AppCoverage;
-import io.skep.backup.app.NamedBackups;
-import io.skep.backup.app.NodeApp;
 import io.skep.backup.app.RecipeSnapshots;
-import io.skep.backup.mount.MountCoverage;
-import io.skep.backup.mount.MountStatus;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticLocation;
 import io.skep.backup.restic.ResticSnapshot;
@@ -36,11 +30,12 @@ import io.skep.backup.run.DrillRunner;
 import io.skep.backup.run.RecoveryReads;
 import io.skep.backup.run.RepositoryCheck;
 import io.skep.backup.run.RepositorySetup;
+import io.skep.backup.run.RepositoryView;
 import io.skep.control.data.backup.RestoreTarget;
-import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.OlderNodes;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.project.ProjectBackups;
 import io.skep.engine.Engine;
@@ -55,6 +50,7 @@ import io.skep.operations.backup.BackupSelection;
 import io.skep.operations.backup.DirectoryRestorer;
 import io.skep.operations.backup.ImageRestorer;
 import io.skep.operations.backup.ManagerBackupCluster;
+import io.skep.operations.backup.OwnerRun;
 import io.skep.operations.backup.RepositoryAccesses;
 import io.skep.operations.volume.VolumeSurveyor;
 import io.skep.store.ClusterState;
@@ -62,7 +58,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
-import io.skep.wire.BackupVerdict;
 import io.skep.wire.ClusterBackups;
 import io.skep.wire.Node;
 import io.skep.wire.UpdateBackups;
@@ -74,19 +69,15 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Backs up to the restic repository and restores from it. A Skep extension, for administrators. */
 public final class RepositoryEndpoints {
-    private static final int NAMES_SHOWN_MAX = 10;
 
     private final SwarmNode node;
     private final ClusterProvider provider;
@@ -102,23 +93,31 @@ public final class RepositoryEndpoints {
     }
 
     public void addTo(Router router) {
-        add(router, BackupRoutes.STATUS, _ -> status(cluster().read()));
-        add(router, BackupRoutes.CONFIGURE, call -> configure(call.body()));
-        add(router, BackupRoutes.RUN, call -> run(call.body().volumes()));
-        add(router, BackupRoutes.CANCEL, call -> cancel(call.body().volume()));
         add(
                 router,
-                BackupRoutes.ACCEPT,
-                call -> new BackupAcceptance(cluster()
-                        .execute(
-                                UpdateBackups.newBuilder().setAccept(call.body().volume()))));
+                BackupRoutes.STATUS,
+                call -> overviews().of(cluster().read(), call.query().repository()));
+        add(router, BackupRoutes.CONFIGURE, call -> configure(call.query().repository(), call.body()));
+        add(
+                router,
+                BackupRoutes.RUN,
+                call -> new OwnerRun(directories, now())
+                        .run(
+                                RepositoryView.selected(cluster(), call.query().repository()),
+                                call.body().volumes()));
+        add(
+                router,
+                BackupRoutes.EXPIRED,
+                call -> new BackupSnapshots.Expired(new BackupRunner(cluster(call.query()), directories).expired()));
+        add(router, BackupRoutes.CANCEL, call -> cancel(call.body().volume()));
+        add(router, BackupRoutes.ACCEPT, call -> accept(call.body().volume()));
         add(router, BackupRoutes.INVENTORY, _ -> new BackupSelection(cluster()).inventory());
         add(router, BackupRoutes.SET_RULE, call -> {
             new BackupSelection(cluster()).setRule(call.body());
             return None.NONE;
         });
-        add(router, BackupRoutes.CHECK, _ -> check());
-        add(router, BackupRoutes.SNAPSHOTS, _ -> listSnapshots());
+        add(router, BackupRoutes.CHECK, call -> check(cluster(call.query())));
+        add(router, BackupRoutes.SNAPSHOTS, call -> listSnapshots(cluster(call.query())));
         router.add(
                 BackupRoutes.FETCH_STATE, Router.InputMode.WHOLE, reportingFailures(call -> fetchState(call.body())));
         add(
@@ -145,7 +144,8 @@ public final class RepositoryEndpoints {
         add(
                 router,
                 BackupRoutes.RESTORE_APP,
-                call -> apps().restore(call.body(), at(call.body().at())));
+                call -> apps(cluster(call.query()))
+                        .restore(call.body(), at(call.body().at())));
         add(
                 router,
                 BackupRoutes.DRILL,
@@ -179,16 +179,46 @@ public final class RepositoryEndpoints {
         return new ManagerBackupCluster(node, provider.cluster(), engine);
     }
 
-    private AppRestorer apps() {
-        return new AppRestorer(provider, cluster(), directories, new EngineProvider(engine), recovery);
+    private BackupCluster cluster(BackupOverview.Query query) {
+        return query.repository().isEmpty()
+                ? cluster()
+                : RepositoryView.selected(cluster(), query.repository()).getFirst();
     }
 
-    private BackupOverview configure(BackupConfiguration in) throws IOException, InterruptedException {
-        BackupCluster cluster = cluster();
-        if (in.disable()) {
-            var _ = cluster.execute(UpdateBackups.newBuilder().setDisable(true));
-            return status(cluster.localState());
+    private BackupOverviews overviews() {
+        return new BackupOverviews(now());
+    }
+
+    private BackupAcceptance accept(String volume) {
+        String snapshot = cluster().execute(UpdateBackups.newBuilder().setAccept(volume));
+        for (RepositoryView other :
+                RepositoryView.selected(cluster(), "").stream().skip(1).toList()) {
+            ClusterState state = other.localState();
+            VolumeRecord record = state.volumes().get(volume);
+            if (ProjectBackups.findData(state, volume).isPresent() || (record != null && record.hasLastBackup())) {
+                var _ = other.execute(UpdateBackups.newBuilder().setAccept(volume));
+            }
         }
+        return new BackupAcceptance(snapshot);
+    }
+
+    private AppRestorer apps(BackupCluster cluster) {
+        return new AppRestorer(provider, cluster, directories, new EngineProvider(engine), recovery);
+    }
+
+    private BackupOverview configure(String name, BackupConfiguration in) throws IOException, InterruptedException {
+        if (in.disable()) {
+            var _ = cluster(new BackupOverview.Query(name))
+                    .execute(UpdateBackups.newBuilder().setDisable(true));
+            return overviews().of(cluster().localState(), "");
+        } else if (!name.matches("([a-z0-9][a-z0-9_-]{0,31})?")) {
+            throw new ApiException(
+                    400, "invalid name of a repository: expected up to 32 lowercase letters, digits, - and _");
+        } else if (!name.isEmpty()) {
+            ClusterState state = cluster().read();
+            var _ = OlderNodes.withCurrentLevel(state, Lookups.requireCluster(state), "a further backup repository");
+        }
+        BackupCluster cluster = name.isEmpty() ? cluster() : new RepositoryView(cluster(), name);
         ClusterBackups current = Lookups.requireCluster(cluster.read()).getBackups();
         BackupSettings.Builder settings =
                 (current.hasSettings() ? current.getSettings() : BackupSettingsJson.DEFAULTS).toBuilder();
@@ -206,7 +236,10 @@ public final class RepositoryEndpoints {
             boolean another = !prepared.forNodes()
                     .getKeyId()
                     .equals(settings.getRepository().getKeyId());
-            settings.setPassword(repository.getPassword()).setRepository(prepared.forNodes());
+            settings.setPassword(repository.getPassword())
+                    .setRepository(setup.withAppendOnly(
+                            prepared.forNodes(),
+                            Lookups.requireCluster(cluster.localState()).getId()));
             created = prepared.created();
             if (another && !created) {
                 change.addAllKnownProjects(setup.knownProjects(
@@ -222,118 +255,13 @@ public final class RepositoryEndpoints {
                         "Backblaze B2 keeps deleted files, so the repository would only grow; set the bucket's lifecycle to \"Keep only the last version of the file\"");
             }
         } else if (!current.hasSettings()) {
-            throw new ApiException(400, "no backup repository is configured yet; name one with --repository");
+            throw new ApiException(
+                    400,
+                    "no backup repository " + (name.isEmpty() ? "is configured" : "is named " + name)
+                            + " yet; name one with --repository");
         }
         var _ = cluster.execute(change.setSettings(settings));
-        return status(cluster.localState(), created, warnings);
-    }
-
-    private BackupOverview status(ClusterState state) {
-        return status(state, false, List.of());
-    }
-
-    private BackupOverview status(ClusterState state, boolean created, List<String> setupWarnings) {
-        ClusterBackups backups = Lookups.requireCluster(state).getBackups();
-        BackupStatus status = new BackupStatus(state, now());
-        List<MountStatus> mounts = MountCoverage.of(state);
-        BackupSettings settings = backups.getSettings();
-        IntFunction<@Nullable Long> ifConfigured = value -> backups.hasSettings() ? Long.valueOf(value) : null;
-        return new BackupOverview(
-                settings.getRepository().getLocation(),
-                ifConfigured.apply(settings.getIntervalSeconds()),
-                ifConfigured.apply(settings.getOffsetSeconds()),
-                ifConfigured.apply(BackupStatus.checkIntervalSeconds(settings)),
-                ifConfigured.apply(BackupStatus.drillIntervalSeconds(settings)),
-                ifConfigured.apply(settings.getKeepLast()),
-                ifConfigured.apply(settings.getKeepDaily()),
-                ifConfigured.apply(settings.getKeepWeekly()),
-                ifConfigured.apply(settings.getKeepMonthly()),
-                ifConfigured.apply(settings.getDowntimeLimitSeconds()),
-                created,
-                Rehearsal.isActive(state),
-                inSeconds(status.nextRun()),
-                status.steps().stream().map(step -> describe(state, step)).toList(),
-                mounts.stream().map(RepositoryEndpoints::describe).toList(),
-                backups.hasSettings() ? AppCoverage.of(state, mounts) : null,
-                backups.hasSettings()
-                        ? Stream.concat(setupWarnings.stream(), warnings(mounts).stream())
-                                .toList()
-                        : List.of());
-    }
-
-    private static @Nullable Instant inSeconds(@Nullable Instant time) {
-        return time == null ? null : time.truncatedTo(ChronoUnit.SECONDS);
-    }
-
-    private static List<String> warnings(List<MountStatus> mounts) {
-        List<String> unprotected = mounts.stream()
-                .filter(MountStatus::isMissed)
-                .map(mount -> mount.serviceName() + ":" + mount.target())
-                .distinct()
-                .toList();
-        return unprotected.isEmpty()
-                ? List.of()
-                : List.of("these mounts are not backed up: " + names(unprotected) + "; see \"skep backup status\"");
-    }
-
-    private static BackupOverview.Step describe(ClusterState state, BackupStatus.Step step) {
-        VolumeRecord volume = state.volumes().get(step.volume());
-        BackupVerdict verdict = volume != null
-                ? BackupRecords.verdict(volume)
-                : Stream.ofNullable(step.app())
-                        .flatMap(app -> app.record(state).stream())
-                        .flatMap(record -> record.getDataList().stream())
-                        .map(data -> data.getReview().getVerdict())
-                        .filter(each -> !each.getSuspicion().isEmpty() || each.getOldDump())
-                        .min(Comparator.comparing(each -> each.getSuspicion().isEmpty()))
-                        .orElse(BackupVerdict.getDefaultInstance());
-        return new BackupOverview.Step(
-                step.name(),
-                inSeconds(step.lastSuccess()),
-                step.error(),
-                step.overdue(),
-                step.running(),
-                verdict.getSuspicion(),
-                verdict.getNoFiles(),
-                verdict.getOldDump());
-    }
-
-    private static BackupOverview.Mount describe(MountStatus mount) {
-        return new BackupOverview.Mount(
-                mount.serviceName(), mount.target(), mount.source(), mount.protection(), mount.reason(), mount.hints());
-    }
-
-    private static String names(List<String> names) {
-        return String.join(", ", names.subList(0, Math.min(names.size(), NAMES_SHOWN_MAX)))
-                + (names.size() > NAMES_SHOWN_MAX ? " and " + (names.size() - NAMES_SHOWN_MAX) + " more" : "");
-    }
-
-    private BackupRunReport run(List<String> volumes) throws InterruptedException {
-        BackupCluster cluster = cluster();
-        ClusterState state = cluster.read();
-        var _ = BackupRunner.settings(state);
-        List<BackupStatus.Step> steps = new BackupStatus(state, now())
-                .steps().stream()
-                        .filter(step -> !step.kind().equals(BackupStatus.CHECK))
-                        .toList();
-        BackupRun run = new BackupRun(cluster, directories);
-        List<BackupRunner.Result> results = new ArrayList<>();
-        if (volumes.isEmpty()) {
-            results.addAll(
-                    run.withApps(NodeApp.known(state)).run(BackupStatus.volumes(steps), BackupStatus.kinds(steps)));
-            AppCoverage.unsaved(cluster.localState())
-                    .forEach((step, error) -> results.add(new BackupRunner.Result(step, "", error)));
-        } else {
-            NamedBackups named = NamedBackups.of(state, volumes);
-            results.addAll(run.withApps(named.apps())
-                    .run(named.volumes(), named.needsState() ? BackupStatus.kinds(steps) : List.of()));
-        }
-        List<String> warnings = run.warnings();
-        return new BackupRunReport(
-                results.stream()
-                        .map(result -> new BackupRunReport.Step(result.step(), result.snapshot(), result.error()))
-                        .toList(),
-                warnings);
+        return overviews().of(cluster().localState(), name, created, warnings);
     }
 
     private None cancel(String volume) {
@@ -341,8 +269,7 @@ public final class RepositoryEndpoints {
         return None.NONE;
     }
 
-    private BackupCheckReport check() throws InterruptedException {
-        BackupCluster cluster = cluster();
+    private BackupCheckReport check(BackupCluster cluster) throws InterruptedException {
         int part = RepositoryCheck.nextPart(cluster.read());
         BackupRunner.Result result = new BackupRun(cluster, directories)
                 .run(List.of(), List.of(BackupStatus.CHECK))
@@ -353,8 +280,7 @@ public final class RepositoryEndpoints {
         return new BackupCheckReport(part, RepositoryCheck.PARTS, result.snapshot());
     }
 
-    private BackupSnapshots listSnapshots() throws IOException, InterruptedException {
-        BackupCluster cluster = cluster();
+    private BackupSnapshots listSnapshots(BackupCluster cluster) throws IOException, InterruptedException {
         List<ResticSnapshot> snapshots =
                 Lookups.requireCluster(cluster.read()).getBackups().hasSettings()
                         ? new BackupRunner(cluster, directories).snapshots()
@@ -386,7 +312,7 @@ public final class RepositoryEndpoints {
                 missing.isEmpty()
                         ? List.of()
                         : List.of("these images are not in that backup; push them again, or try another --at: "
-                                + names(missing)));
+                                + BackupOverviews.names(missing)));
     }
 
     private RestoredSnapshot restoreFiles(@Nullable Instant at) throws IOException, InterruptedException {
@@ -412,7 +338,7 @@ public final class RepositoryEndpoints {
         BackupCluster cluster = cluster();
         Optional<ProjectBackups.Data> ofProject = ProjectBackups.findData(cluster.read(), name);
         if (ofProject.isPresent() && in.cluster().isEmpty()) {
-            AppRestoreReport done = apps().restoreData(ofProject.get(), in.node(), at, false);
+            AppRestoreReport done = apps(cluster()).restoreData(ofProject.get(), in.node(), at, false);
             return new VolumeRestoreReport(
                     done.snapshot(),
                     done.time(),
@@ -453,8 +379,8 @@ public final class RepositoryEndpoints {
         ClusterState state = cluster().read();
         Optional<ProjectBackups.Data> ofProject = ProjectBackups.findData(state, name);
         if (ofProject.isPresent() && query.cluster().isEmpty()) {
-            return apps().previewData(
-                            ofProject.get(), query.node(), query.at().equals("latest") ? null : at(query.at()));
+            return apps(cluster())
+                    .previewData(ofProject.get(), query.node(), query.at().equals("latest") ? null : at(query.at()));
         }
         Node target = target(state, name, query.node());
         VolumeRecord volume = state.volumes().get(name);

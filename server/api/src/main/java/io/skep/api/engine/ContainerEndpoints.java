@@ -21,6 +21,7 @@ import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerAttachment;
 import io.skep.engine.container.Containers;
+import io.skep.engine.gate.UpdateWatch;
 import io.skep.engine.log.LogLine;
 import io.skep.engine.log.LogOptions;
 import io.skep.engine.record.Config;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -122,14 +124,18 @@ public final class ContainerEndpoints {
             host.getResourcesBuilder().clearPidsLimit();
         }
         String platform = call.version().before(1, 41) ? "" : call.query("platform");
-        Container created = engineProvider
-                .containers()
-                .create(
-                        call.query("name"),
-                        request.toBuilder().setHostConfig(host).build(),
-                        platform);
-        List<String> warnings =
-                new ArrayList<>(engineProvider.containers().unsupportedLimitWarnings(host.getResources()));
+        Containers containers = engineProvider.containers();
+        Optional<UpdateWatch.Substitute> substitute = containers.updates().creating(call.query("name"), request);
+        Container created = containers.createFrom(
+                substitute
+                        .map(UpdateWatch.Substitute::imageId)
+                        .orElse(request.getConfig().getImage()),
+                call.query("name"),
+                request.toBuilder().setHostConfig(host).build(),
+                platform);
+        containers.updates().created(created.record());
+        List<String> warnings = new ArrayList<>(containers.unsupportedLimitWarnings(host.getResources()));
+        substitute.ifPresent(kept -> warnings.add(kept.reason()));
         if (host.getNetworkMode().equals("host") && (host.getPortBindingsCount() > 0 || host.getPublishAllPorts())) {
             warnings.add("Published ports are discarded when using host network mode");
         }
@@ -194,6 +200,7 @@ public final class ContainerEndpoints {
     private Reply stop(Call call) throws InterruptedException {
         Container container = container(call);
         Duration timeout = timeout(call);
+        engineProvider.containers().updates().stopping(container.record());
         container.recordStopRequest(signal(call));
         container.stop(signal(call), timeout);
         return Reply.empty(204);
@@ -215,6 +222,10 @@ public final class ContainerEndpoints {
     private Reply kill(Call call) throws InterruptedException {
         Container container = container(call);
         try {
+            if (container.isStoppedBy(call.query("signal"))) {
+                // Watchtower stops containers this way.
+                engineProvider.containers().updates().stopping(container.record());
+            }
             container.recordKillRequest(call.query("signal"));
             container.kill(call.query("signal"));
         } catch (EngineException e) {

@@ -16,6 +16,7 @@ import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.ApiVersion;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerConfigMerger;
+import io.skep.engine.gate.UpdateWatch;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ImageInspect;
 import io.skep.engine.record.ImageSummary;
@@ -170,7 +171,11 @@ public final class ImageEndpoints {
 
     private Reply pull(Call call, String name, String platform) throws InterruptedException {
         Images images = images();
-        return ProgressReply.of(progress -> images.distribution().pull(name, platform, auth(call), progress));
+        UpdateWatch updates = engineProvider.containers().updates();
+        return ProgressReply.of(progress -> {
+            images.distribution().pull(name, platform, auth(call), progress);
+            updates.pulled(name).ifPresent(text -> progress.accept(new ImageProgress.Status("", text)));
+        });
     }
 
     private static boolean isTagged(String name) {

@@ -67,6 +67,7 @@ public final class NotificationEndpoints {
                 ChannelValidation.target(settings),
                 settings.getToList(),
                 settings.getDelaySeconds(),
+                settings.getNeedsBackups(),
                 channel.getOutboxCount(),
                 channel.hasLastSent() ? JsonOut.timeText(channel.getLastSent()) : "",
                 channel.getError());
@@ -104,6 +105,10 @@ public final class NotificationEndpoints {
         if (type == ChannelSettings.Type.HEARTBEAT && delaySeconds != DELAY_DEFAULT.toSeconds()) {
             throw new ApiException(
                     400, "invalid notification channel: a heartbeat has no delay; it is called every minute");
+        } else if (type != ChannelSettings.Type.HEARTBEAT && request.backups()) {
+            throw new ApiException(
+                    400,
+                    "invalid notification channel: only a heartbeat can stand for the backups; the others report their failures in any case");
         }
         return ChannelSettings.newBuilder()
                 .setType(type)
@@ -115,6 +120,7 @@ public final class NotificationEndpoints {
                 .addAllTo(request.to().stream().map(String::strip).toList())
                 .setCaCertificate(request.caCertificate().strip())
                 .setDelaySeconds(delaySeconds)
+                .setNeedsBackups(request.backups())
                 .build();
     }
 

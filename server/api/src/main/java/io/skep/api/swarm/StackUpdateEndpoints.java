@@ -218,8 +218,10 @@ public final class StackUpdateEndpoints {
 
     private Reply rollBack(TypedCall<None, StackRollbackRequest, StackDeployment> call) {
         StackRollbackRequest in = call.body();
-        RollBack.Builder request =
-                RollBack.newBuilder().setSpecsOnly(!in.data()).putAllRegistryAuths(in.registryAuths());
+        RollBack.Builder request = RollBack.newBuilder()
+                .setSpecsOnly(!in.data())
+                .putAllRegistryAuths(in.registryAuths())
+                .setRejectsImages(in.rejectImages());
         if (in.to() != null && in.to() < 0) {
             throw new ApiException(400, "invalid value for To: expected the number of a deployment");
         } else if (in.to() != null) {

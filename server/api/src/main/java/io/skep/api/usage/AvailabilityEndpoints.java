@@ -3,9 +3,11 @@ package io.skep.api.usage;
 import io.skep.api.http.Router;
 import io.skep.apitypes.ApiException;
 import io.skep.apitypes.app.AppSummary;
+import io.skep.apitypes.status.AppState;
 import io.skep.apitypes.status.CurrentState;
 import io.skep.apitypes.usage.AppAvailability;
 import io.skep.apitypes.usage.AvailabilityReport;
+import io.skep.apitypes.usage.StateHistory;
 import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
@@ -59,6 +61,20 @@ public final class AvailabilityEndpoints {
 
     public void addTo(Router router) {
         router.add(UsageRoutes.AVAILABILITY, call -> report(call.query().name()));
+    }
+
+    /** Returns the times in which an app was failing, newest first. */
+    public List<StateHistory.Stretch> incidents(String name) throws InterruptedException {
+        try {
+            return report(name).apps().stream()
+                    .filter(app -> app.name().equals(name))
+                    .flatMap(app -> app.history().periods().stream())
+                    .filter(period -> period.state() == AppState.FAILING)
+                    .toList();
+        } catch (ApiException _) {
+            // It has never been observed.
+            return List.of();
+        }
     }
 
     private AvailabilityReport report(String name) throws InterruptedException {

@@ -32,7 +32,9 @@ import io.skep.operations.EngineProvider;
 import io.skep.operations.Requester;
 import io.skep.operations.volume.FormerVersions;
 import io.skep.operations.volume.RequestedPaths;
+import io.skep.task.data.path.ClaimedPaths;
 import io.skep.wire.BackupRepository;
+import io.skep.wire.VolumeClaim;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -195,6 +197,9 @@ final class LocalFileEndpoints {
         }
         try (var _ = use(files);
                 Closeable _ = () -> AtomicFiles.deleteTree(staging)) {
+            if (!query.checkpoint().isEmpty()) {
+                return files.installCopy(path, new LiveFiles(name, checkpoint(name, query)));
+            }
             AtomicFiles.deleteTree(staging);
             PrivateFiles.createDirectory(staging);
             LiveFiles staged = new LiveFiles(name, stage(call, path, staging));
@@ -207,6 +212,20 @@ final class LocalFileEndpoints {
         } finally {
             restoring.remove(staging);
         }
+    }
+
+    private Path checkpoint(String name, LocalFileQuery query) throws IOException {
+        Engine engine = engineProvider.engine();
+        return query.bind().isEmpty()
+                ? engine.volumes().checkpoints().data(engine.volumes().require(name), query.checkpoint())
+                : new ClaimedPaths(engine.settings().dataRoot().resolve("engine"), List::of)
+                        .checkpoints()
+                        .data(
+                                VolumeClaim.newBuilder()
+                                        .setName(name)
+                                        .setHostPath(query.bind())
+                                        .build(),
+                                query.checkpoint());
     }
 
     private Closeable use(LiveFiles files) {

@@ -25,6 +25,7 @@ import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.BackupRunner;
 import io.skep.common.EngineException;
+import io.skep.common.Times;
 import io.skep.common.files.DirectoryPage;
 import io.skep.common.files.VolumeEntry;
 import io.skep.common.json.JsonView;
@@ -37,6 +38,7 @@ import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.ledger.ExpectedPaths;
 import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.deployment.update.KeptCopies;
 import io.skep.control.model.Lookups;
 import io.skep.control.project.ProjectBackups;
 import io.skep.engine.file.RebasedArchive;
@@ -53,10 +55,13 @@ import io.skep.operations.volume.NodeVolumes;
 import io.skep.operations.volume.RequestedPaths;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.BackupRepository;
 import io.skep.wire.Node;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -64,6 +69,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -267,11 +273,19 @@ public final class VolumeFileEndpoints {
                             + name + "\"");
         }
         var _ = nodeWithData(state, name);
+        if (file.at().contains(KeptCopies.BEFORE)) {
+            return restoreFromCopy(file, state, name);
+        }
         // Chosen before the wait, because a backup that ends meanwhile may have the damage that is to be repaired.
         ResticSnapshot snapshot = snapshot(file, name);
-        try (LeasedActivity lease =
-                ActivityTurns.take(clusterProvider.cluster(), Activity.of(ActivityKind.FILE_RESTORE, name), "")) {
-            return restoreInTurn(file, name, snapshot, lease);
+        try {
+            Restored done = restoreInTurn(
+                    file,
+                    name,
+                    place -> place.withSnapshot(snapshot.reference()),
+                    BackupRunner.settings(state).getRepository());
+            return done.report(
+                    SnapshotJson.of(snapshot), backups().restoreWarnings(state, name, snapshot, done.node()));
         } catch (NodeRequests.RejectedException e) {
             if (e.status() == 404) {
                 // Throws a better error if it is the path that is missing.
@@ -281,49 +295,81 @@ public final class VolumeFileEndpoints {
         }
     }
 
-    private RestoredVolumeFile restoreInTurn(
-            VolumeFileQuery file, String name, ResticSnapshot snapshot, LeasedActivity lease)
+    private RestoredVolumeFile restoreFromCopy(VolumeFileQuery file, ClusterState state, String name)
             throws IOException, InterruptedException {
-        ClusterState state = clusterProvider.cluster().read();
-        authorize(state, name);
-        VolumeRecord before = state.volumes().get(name);
-        Node node = nodeWithData(state, name);
-        LocalFileQuery place = locate(file, state, name);
-        LocalFileQuery query = place.withSnapshot(snapshot.reference())
-                .withDisk(ExpectedPaths.mountPoint(state, place.bind(), node.getId()));
-        FormerVersion former = new LeasedNodeCall(clusterProvider.cluster(), lease, node)
-                .run(() -> replace(state, node, name, query), Requester.current()::isGone);
-        lease.requireActive();
-        VolumeRecord after = clusterProvider.cluster().read().volumes().get(name);
-        if (before != null && (after == null || after.hasHold() || dataGeneration(after) != dataGeneration(before))) {
-            throw new ApiException(
-                    409, "volume " + name + " was moved or replaced during the restore; repeat the command");
-        }
-        BackupSnapshots.Snapshot source = SnapshotJson.of(snapshot);
-        List<String> warnings = new ArrayList<>(backups().restoreWarnings(state, name, snapshot, node));
-        if (!former.inside().isEmpty()) {
-            warnings.add("the app can still see and serve the old data, /" + former.inside() + ": " + former.error()
-                    + "; move or delete it with \"skep exec\"");
-        }
-        return new RestoredVolumeFile(
-                source.snapshot(),
-                source.time(),
-                source.tag(),
-                source.generation(),
-                DisplayFormat.name(node),
-                former.inside(),
-                former.volume(),
-                former.hostPath(),
-                warnings);
+        StackUpdate update = state.stackUpdates().values().stream()
+                .filter(each -> KeptCopies.name(each).equals(file.at())
+                        && KeptCopies.isRestorable(state, each)
+                        && KeptCopies.volumes(each, StackUpdate.NodeWork.Copy.COMPLETE)
+                                .contains(name))
+                .findFirst()
+                .orElseThrow(() -> new ApiException(
+                        404, "no copy " + file.at() + " has that data; for a backup, use skep app restore"));
+        return restoreInTurn(
+                        file,
+                        name,
+                        place -> place.withCheckpoint(update.getId()),
+                        BackupRepository.getDefaultInstance())
+                .report(file.at(), Times.of(update.getMeta().getCreatedAt()), "", "", List.of());
     }
 
-    private FormerVersion replace(ClusterState state, Node node, String name, LocalFileQuery query)
+    private record Restored(Node node, FormerVersion former) {
+        RestoredVolumeFile report(BackupSnapshots.Snapshot source, List<String> warnings) {
+            return report(source.snapshot(), source.time(), source.tag(), source.generation(), warnings);
+        }
+
+        RestoredVolumeFile report(String source, Instant time, String tag, String generation, List<String> known) {
+            List<String> warnings = new ArrayList<>(known);
+            if (!former.inside().isEmpty()) {
+                warnings.add("the app can still see and serve the old data, /" + former.inside() + ": " + former.error()
+                        + "; move or delete it with \"skep exec\"");
+            }
+            return new RestoredVolumeFile(
+                    source,
+                    time,
+                    tag,
+                    generation,
+                    DisplayFormat.name(node),
+                    former.inside(),
+                    former.volume(),
+                    former.hostPath(),
+                    warnings);
+        }
+    }
+
+    private Restored restoreInTurn(
+            VolumeFileQuery file, String name, UnaryOperator<LocalFileQuery> source, BackupRepository repository)
+            throws IOException, InterruptedException {
+        try (LeasedActivity lease =
+                ActivityTurns.take(clusterProvider.cluster(), Activity.of(ActivityKind.FILE_RESTORE, name), "")) {
+            ClusterState state = clusterProvider.cluster().read();
+            authorize(state, name);
+            VolumeRecord before = state.volumes().get(name);
+            Node node = nodeWithData(state, name);
+            LocalFileQuery place = locate(file, state, name);
+            LocalFileQuery query =
+                    source.apply(place).withDisk(ExpectedPaths.mountPoint(state, place.bind(), node.getId()));
+            FormerVersion former = new LeasedNodeCall(clusterProvider.cluster(), lease, node)
+                    .run(() -> replace(state, node, name, query, repository), Requester.current()::isGone);
+            lease.requireActive();
+            VolumeRecord after = clusterProvider.cluster().read().volumes().get(name);
+            if (before != null
+                    && (after == null || after.hasHold() || dataGeneration(after) != dataGeneration(before))) {
+                throw new ApiException(
+                        409, "volume " + name + " was moved or replaced during the restore; repeat the command");
+            }
+            return new Restored(node, former);
+        }
+    }
+
+    private FormerVersion replace(
+            ClusterState state, Node node, String name, LocalFileQuery query, BackupRepository repository)
             throws IOException, InterruptedException {
         ByteString response = NodeRequests.send(
                 clusterProvider.cluster(),
                 node,
                 LocalVolumeCalls.REPLACE_FILE.at(onNode(state, name)).withQuery(query),
-                BackupRunner.settings(state).getRepository().toByteString());
+                repository.toByteString());
         return LocalVolumeCalls.REPLACE_FILE.response().read(JsonView.read(response.toByteArray()));
     }
 

@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 import io.skep.common.container.SavedApps;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.data.mount.ProtectedProjects;
+import io.skep.control.data.volume.BackupRepositories;
 import io.skep.control.data.volume.BackupRules;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
@@ -81,6 +82,10 @@ public record NodeApp(Node node, String name) {
                         .getSettings()
                         .getRepository()
                         .getLocation())
+                .addAllOtherLocations(BackupRepositories.all(state).stream()
+                        .skip(1)
+                        .map(other -> other.getSettings().getRepository().getLocation())
+                        .toList())
                 .addAllRules(BackupRules.of(state, node.getId()));
         for (VolumeRecord volume : state.volumes().values()) {
             if (volume.getHostPath().isEmpty()

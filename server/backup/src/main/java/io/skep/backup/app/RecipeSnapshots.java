@@ -6,9 +6,11 @@ import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.restic.SnapshotFacts;
 import io.skep.backup.restic.SnapshotPart;
 import io.skep.common.container.SavedApps;
+import io.skep.control.project.ImageVersions;
 import io.skep.wire.BackupOrigin;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
+import io.skep.wire.NamedImage;
 import io.skep.wire.ProjectRecipe;
 import io.skep.wire.ProjectRecipes;
 import io.skep.wire.SnapshotPath;
@@ -17,6 +19,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -105,6 +108,11 @@ public final class RecipeSnapshots {
                 .toList();
         BackupOrigin origin = BackupOrigin.newBuilder()
                 .addAllImages(SavedApps.isProject(recipe.getName()) ? imageNames(recipe) : List.of())
+                .addAllVersions(versions(recipe).stream()
+                        .filter(_ -> SavedApps.isProject(recipe.getName()))
+                        .map(image ->
+                                image.getName() + "#" + image.getVersion() + "#" + ImageVersions.shortId(image.getId()))
+                        .toList())
                 .setArchitecture(recipe.getArchitecture())
                 .build();
         SnapshotFacts whole = new SnapshotFacts(
@@ -124,7 +132,19 @@ public final class RecipeSnapshots {
                                         .split(",", -1)))));
     }
 
-    public static List<String> imageNames(ProjectRecipe recipe) {
+    public static List<NamedImage> versions(ProjectRecipe recipe) {
+        return recipe.getImagesList().stream()
+                .flatMap(image -> image.getNamesList().stream()
+                        .map(name -> NamedImage.newBuilder()
+                                .setName(name)
+                                .setId(image.getId())
+                                .setVersion(image.getVersion())
+                                .build()))
+                .sorted(Comparator.comparing(NamedImage::getName))
+                .toList();
+    }
+
+    private static List<String> imageNames(ProjectRecipe recipe) {
         return recipe.getImagesList().stream()
                 .flatMap(image -> image.getNamesList().stream())
                 .distinct()

@@ -95,7 +95,14 @@ public final class Restic implements AutoCloseable {
     }
 
     private void prepare() throws IOException {
-        environment.put("RESTIC_REPOSITORY", repository.getLocation());
+        if (repository.getRestUsername().isEmpty()) {
+            environment.put("RESTIC_REPOSITORY", repository.getLocation());
+        } else {
+            environment.put("RESTIC_REPOSITORY_FILE", write("location", ResticLocation.withLogin(repository)));
+        }
+        if (!repository.getCaCertificate().isEmpty()) {
+            options.addAll(List.of("--cacert", write("ca", repository.getCaCertificate())));
+        }
         environment.put("RESTIC_PASSWORD_FILE", write("password", repository.getPassword()));
         environment.put("RESTIC_KEY_HINT", repository.getKeyId());
         // If the daemon is killed, restic gets SIGPIPE at its next progress line and exits.
@@ -312,7 +319,9 @@ public final class Restic implements AutoCloseable {
     /** Takes back a snapshot that must not be restored. A repository that denies deletion gets a mark that hides it. */
     public void discard(String snapshot, String clusterId) throws IOException, InterruptedException {
         try {
-            var _ = executeOnce(QUERY_TIMEOUT, List.of("forget", snapshot), Restic::discard);
+            if (!repository.getAppendOnly()) {
+                var _ = executeOnce(QUERY_TIMEOUT, List.of("forget", snapshot), Restic::discard);
+            }
         } catch (ResticException e) {
             LOG.warn("backup: failed to remove snapshot {}: {}", snapshot, e.getMessage());
         }
@@ -320,6 +329,32 @@ public final class Restic implements AutoCloseable {
         if (snapshots().stream().anyMatch(each -> each.hasId(snapshot))) {
             var _ = backUp("void", snapshot.getBytes(StandardCharsets.UTF_8), clusterId, VOID + snapshot);
         }
+    }
+
+    /** Tries to delete a snapshot that it has made for that purpose, and returns whether the server refuses. */
+    public boolean refusesDeletion(String clusterId) throws IOException, InterruptedException {
+        Optional<ResticSnapshot> earlier = snapshots().stream()
+                .filter(each -> each.clusterId().equals(clusterId) && each.tag().equals(ResticSnapshot.PROBE))
+                .findFirst();
+        String id = earlier.isPresent()
+                ? earlier.get().id()
+                : backUp(ResticSnapshot.PROBE, new byte[] {'\n'}, clusterId, ResticSnapshot.PROBE)
+                        .snapshot();
+        boolean refused = retryWhileLocked(QUERY_TIMEOUT, left -> {
+            ResticProcess process = process().endingAtRefusal();
+            var _ = process.run(command(List.of("forget", id)), left, Restic::discard);
+            if (!process.endedEarly()) {
+                process.requireSuccess();
+            }
+            return process.endedEarly();
+        });
+        // restic 0.18 exits with 0 even if it could not delete it.
+        boolean stays = snapshots().stream().anyMatch(each -> each.hasId(id));
+        if (refused) {
+            // It was ended with its lock.
+            run(OPEN_TIMEOUT, List.of("unlock"));
+        }
+        return stays;
     }
 
     /** Backs up one file. */
@@ -382,9 +417,12 @@ public final class Restic implements AutoCloseable {
     /**
      * Replaces the tags of a snapshot, which gives it a new ID.
      *
-     * @return that ID, or empty if another command uses the repository
+     * @return that ID, or empty if another command uses the repository, or that is append-only
      */
     public Optional<String> retag(String snapshot, String tags) throws IOException, InterruptedException {
+        if (repository.getAppendOnly()) {
+            return Optional.empty();
+        }
         try {
             var _ = executeOnce(QUERY_TIMEOUT, List.of("tag", "--set", tags, snapshot), Restic::discard);
         } catch (ResticException e) {
@@ -512,6 +550,9 @@ public final class Restic implements AutoCloseable {
 
     /** Removes snapshots. Their data stays until the next {@link #prune}. */
     public void forget(List<String> snapshots) throws IOException, InterruptedException {
+        if (repository.getAppendOnly()) {
+            return;
+        }
         for (int start = 0; start < snapshots.size(); start += IDS_PER_COMMAND) {
             List<String> arguments = new ArrayList<>(List.of("forget"));
             arguments.addAll(snapshots.subList(start, Math.min(snapshots.size(), start + IDS_PER_COMMAND)));
@@ -609,6 +650,8 @@ public final class Restic implements AutoCloseable {
     private ResticProcess process() {
         return new ResticProcess(Stream.of(
                                 repository.getPassword(),
+                                repository.getRestPassword(),
+                                ResticLocation.encoded(repository.getRestPassword()),
                                 repository.getS3SecretAccessKey(),
                                 repository.getS3AccessKeyId())
                         // Redacting a very short secret would also garble unrelated text.

@@ -12,6 +12,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** One run of restic. When {@link #run} returns or throws, the process and its children have ended. */
@@ -22,7 +24,7 @@ final class ResticProcess {
     private int exitCode;
     private @Nullable Duration stallLimit;
     private volatile String status = "";
-    private boolean endsAtUnreadableSnapshot;
+    private Predicate<String> ends = _ -> false;
     private volatile boolean endedEarly;
 
     /** Reads restic's standard output to its end. */
@@ -44,7 +46,14 @@ final class ResticProcess {
 
     /** Ends restic as soon as it retries to load a snapshot. Only for commands that hold no lock. */
     ResticProcess endingAtUnreadableSnapshot() {
-        endsAtUnreadableSnapshot = true;
+        ends = line -> line.contains("Load(<snapshot/") && line.contains("retrying");
+        return this;
+    }
+
+    /** Ends restic when a server refuses to delete a snapshot, which restic 0.14 would retry for a minute. */
+    ResticProcess endingAtRefusal() {
+        ends = Pattern.compile("Remove\\(<snapshot/.*(403|Forbidden|Access ?Denied).*")
+                .asPredicate();
         return this;
     }
 
@@ -143,7 +152,7 @@ final class ResticProcess {
         try (BufferedReader reader = process.errorReader(StandardCharsets.UTF_8)) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
                 errors.add(line);
-                if (endsAtUnreadableSnapshot && line.contains("Load(<snapshot/") && line.contains("retrying")) {
+                if (ends.test(line)) {
                     endedEarly = true;
                     // Unlike Process.destroy, this leaves the pipes open for their readers.
                     process.toHandle().destroy();

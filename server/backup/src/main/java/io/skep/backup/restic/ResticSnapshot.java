@@ -37,6 +37,9 @@ public record ResticSnapshot(
     /** The mark of a takeover, whose time is its generation. It has no data. */
     public static final String TAKEOVER = "takeover";
 
+    /** What Skep tries to delete, to see whether a repository is append-only. */
+    public static final String PROBE = "deletion-test";
+
     static final String HOST_PREFIX = "skep-";
 
     private static final String GENERATION = "generation=";

@@ -1,6 +1,9 @@
 package io.skep.backup.restic;
 
+import io.skep.common.image.UpdatedImages;
+import io.skep.control.project.ImageVersions;
 import io.skep.wire.BackupOrigin;
+import io.skep.wire.NamedImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +37,20 @@ public record SnapshotFacts(
         return !suspicion.isEmpty();
     }
 
+    /** Returns the images that wrote the data, with their versions as far as those are known. */
+    public List<String> versions() {
+        return origin.getVersionsCount() == 0
+                ? origin.getImagesList().stream().map(UpdatedImages::shortName).toList()
+                : origin.getVersionsList().stream()
+                        .map(tag -> (tag + "##").split("#", -1))
+                        .map(parts -> ImageVersions.text(NamedImage.newBuilder()
+                                .setName(parts[0])
+                                .setVersion(parts[1])
+                                .setId(parts[2])
+                                .build()))
+                        .toList();
+    }
+
     public boolean hasNoFiles() {
         return size != null && size.files() == 0;
     }
@@ -54,6 +71,7 @@ public record SnapshotFacts(
                 tags.contains("old-dump"),
                 BackupOrigin.newBuilder()
                         .addAllImages(values(tags, "image"))
+                        .addAllVersions(values(tags, "version"))
                         .setArchitecture(value(tags, "architecture"))
                         .setDeployment(number(value(tags, "deployment")))
                         .build());
@@ -75,6 +93,7 @@ public record SnapshotFacts(
             tags.add("old-dump");
         }
         origin.getImagesList().forEach(image -> tags.add("image=" + image));
+        origin.getVersionsList().forEach(version -> tags.add("version=" + version));
         if (!origin.getArchitecture().isEmpty()) {
             tags.add("architecture=" + origin.getArchitecture());
         }

@@ -13,6 +13,7 @@ import io.skep.control.data.activity.ActivityConflict;
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.data.volume.BackupRecords;
+import io.skep.control.data.volume.BackupRepositories;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -29,10 +30,13 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +53,9 @@ public final class BackupRun {
     private static final Duration READ_PERIOD = Duration.ofSeconds(10);
     private static final Duration YIELD_LIMIT = Duration.ofHours(1);
     private static final Set<String> LAST = Set.of(BackupStatus.RETENTION, BackupStatus.CHECK);
+
+    /** The runs for several repositories take turns to start jobs, so that no two split the volumes of one moment. */
+    private static final ReentrantLock STARTING = new ReentrantLock();
 
     private final BackupCluster cluster;
     private final BackupRunner runner;
@@ -119,9 +126,11 @@ public final class BackupRun {
         Thread worker = Thread.currentThread();
         Thread watcher = Thread.ofVirtual().name("backup-cancel").start(() -> watch(worker, interrupted));
         try {
-            runner.requireNotSuperseded();
-            waiting.addAll(volumes);
-            runSteps(kinds, limit);
+            if (isWithinReach(volumes, kinds)) {
+                runner.requireNotSuperseded();
+                waiting.addAll(volumes);
+                runSteps(kinds, limit);
+            }
         } catch (InterruptedException | RuntimeException e) {
             if (!isCancelled(cluster.localState())) {
                 throw e;
@@ -135,6 +144,25 @@ public final class BackupRun {
             uploads.cancel();
         }
         return List.copyOf(results);
+    }
+
+    /** A node that waits for a lost repository would hold its data against the backups to the others. */
+    private boolean isWithinReach(List<String> volumes, List<String> kinds) throws InterruptedException {
+        Optional<String> failure =
+                BackupRepositories.areSeveral(cluster.localState()) ? runner.tryOpen() : Optional.empty();
+        failure.ifPresent(error -> {
+            String step = kinds.equals(List.of(BackupStatus.CHECK)) ? BackupStatus.CHECK : ResticSnapshot.STATE;
+            var _ = cluster.execute(UpdateBackups.newBuilder()
+                    .setStepResult(
+                            UpdateBackups.StepResult.newBuilder().setStep(step).setError(error)));
+            results.add(BackupRunner.logged(new Result(step, "", error)));
+            if (automatic != null) {
+                volumes.forEach(name -> {
+                    var _ = cluster.execute(UpdateBackups.newBuilder().setDefer(name));
+                });
+            }
+        });
+        return failure.isEmpty();
     }
 
     /** Interrupts the worker thread when the run is cancelled, which stops restic. */
@@ -169,9 +197,12 @@ public final class BackupRun {
             if (automatic == null
                     && started.isEmpty()
                     && waiting.size() == 1
-                    && !sharesDump(cluster.localState(), waiting.getFirst())) {
+                    && !sharesDump(cluster.localState(), waiting.getFirst())
+                    && !awaitsOtherRepository(cluster.localState(), waiting.getFirst())) {
                 // Queuing blocks this thread, so only the last volume does it.
-                start(List.of(waiting.removeFirst()), true);
+                List<String> last = List.of(waiting.removeFirst());
+                start(last, true);
+                awaitGroup(last);
                 continue;
             }
             Map<String, String> jobs = Map.copyOf(started);
@@ -214,26 +245,52 @@ public final class BackupRun {
             if (automatic != null && isBusy(cluster.localState(), name, automatic)) {
                 waiting.remove(name);
                 var _ = cluster.execute(UpdateBackups.newBuilder().setDefer(name));
-            } else if (!mustWait(cluster.localState(), name)) {
-                ClusterState state = cluster.localState();
-                List<String> group = new ArrayList<>(List.of(name));
-                new AppVolumes(state)
-                        .companions(name).stream()
-                                .filter(other -> waiting.contains(other) && !isBusy(state, other, automatic))
-                                .forEach(group::add);
-                waiting.removeAll(group);
-                start(group, false);
+            } else {
+                List<String> group = startWithCompanions(name);
+                if (!group.isEmpty()) {
+                    awaitGroup(group);
+                }
             }
         }
     }
 
+    /** Returns the volumes whose backups it has started, which are none if they have to wait. */
+    private List<String> startWithCompanions(String name) throws InterruptedException {
+        STARTING.lockInterruptibly();
+        try {
+            ClusterState state = cluster.localState();
+            if (mustWait(state, name)) {
+                return List.of();
+            }
+            List<String> group = new ArrayList<>(List.of(name));
+            new AppVolumes(state)
+                    .companions(name).stream()
+                            .filter(other -> waiting.contains(other) && !isBusy(state, other, automatic))
+                            .forEach(group::add);
+            waiting.removeAll(group);
+            start(group, false);
+            return group;
+        } finally {
+            STARTING.unlock();
+        }
+    }
+
+    private static boolean awaitsOtherRepository(ClusterState state, String name) {
+        return BackupRepositories.areSeveral(state)
+                && Stream.concat(Stream.of(name), new AppVolumes(state).companions(name).stream())
+                        .anyMatch(each -> BackupRepositories.isBusyElsewhere(
+                                state, state.volumes().get(each)));
+    }
+
     private boolean mustWait(ClusterState state, String name) {
-        return (automatic == null && isBusy(state, name, null)) || sharesDump(state, name);
+        return (automatic == null && isBusy(state, name, null))
+                || sharesDump(state, name)
+                || awaitsOtherRepository(state, name);
     }
 
     /** Whether an automatic backup could start now. */
     static boolean isFree(ClusterState state, String name, InstantSource clock) {
-        return !isBusy(state, name, clock) && !sharesDump(state, name);
+        return !isBusy(state, name, clock) && !sharesDump(state, name) && !awaitsOtherRepository(state, name);
     }
 
     /** After an hour, an automatic backup counts as the owner's, so that a forgotten "skep run" cannot prevent it. */
@@ -267,7 +324,7 @@ public final class BackupRun {
                 && new BackupLabels(state).dumpServices(volume).stream().anyMatch(dumping::contains);
     }
 
-    /** Starts the backups of volumes that are paused together, and waits for them. */
+    /** Starts the backups of volumes that are paused together. */
     private void start(List<String> names, boolean queue) throws InterruptedException {
         UpdateBackups.Builder command = UpdateBackups.newBuilder();
         ClusterState before = cluster.localState();
@@ -282,6 +339,9 @@ public final class BackupRun {
         for (String name : names) {
             submit(command.clone().setBackUpVolume(name), queue);
         }
+    }
+
+    private void awaitGroup(List<String> names) throws InterruptedException {
         Map<String, String> jobs = new HashMap<>(started);
         jobs.keySet().retainAll(names);
         boolean dumps = names.stream()

@@ -38,11 +38,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -97,6 +96,16 @@ public final class BackupRunner {
 
     void requireNotSuperseded() throws InterruptedException {
         TakeoverFence.pass(cluster.localState(), directories);
+    }
+
+    /** Returns why the repository does not open. */
+    Optional<String> tryOpen() throws InterruptedException {
+        try (Restic restic = new Restic(settings(cluster.localState()).getRepository(), directories)) {
+            restic.open();
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
     }
 
     /** A finished restore, with the state in which it began. */
@@ -279,36 +288,29 @@ public final class BackupRunner {
 
     private void removeOld(Restic restic, String clusterId, BackupSettings settings)
             throws IOException, InterruptedException {
-        Map<Boolean, List<ResticSnapshot>> byPartial = restic.snapshots().stream()
-                .filter(each -> each.clusterId().equals(clusterId))
-                .collect(Collectors.partitioningBy(each -> each.tag().equals(ResticSnapshot.PARTIAL)));
-        List<ResticSnapshot> expired =
-                Retention.expired(byPartial.getOrDefault(false, List.of()), settings, cluster.localState());
-        List<ResticSnapshot> removed = new ArrayList<>(expired);
-        // A running backup needs its first pass.
-        if (cluster.localState().volumes().values().stream().noneMatch(VolumeJobs::isActive)
-                && !Retention.isSavingProject(cluster.localState(), byPartial.getOrDefault(false, List.of()))) {
-            // The next backup of a volume reads only what differs from its last first pass.
-            Set<String> volumes = cluster.localState().volumes().values().stream()
-                    .map(VolumeRecord::getUid)
-                    .collect(Collectors.toCollection(HashSet::new));
-            byPartial.getOrDefault(true, List.of()).reversed().stream()
-                    .filter(first -> !volumes.remove(first.generation().replaceFirst("/.*", "")))
-                    .forEach(removed::add);
+        if (settings.getRepository().getAppendOnly()) {
+            return;
         }
-        restic.forget(removed.stream()
-                .filter(each -> each.path().isEmpty() || RecipeSnapshots.includes(each))
-                .map(ResticSnapshot::id)
-                .distinct()
-                .toList());
+        Retention.Removal removal = Retention.removal(restic.snapshots(), clusterId, settings, cluster.localState());
+        restic.forget(removal.ids());
         if (new BackupStatus(cluster.localState(), Instant.EPOCH)
                 .steps().stream()
                         .anyMatch(step -> NO_SPACE.matcher(step.error()).find())) {
             // No snapshot names what the failed upload has left.
             restic.pruneWithoutWriting();
         }
-        if (!expired.isEmpty()) {
+        if (removal.freesSpace()) {
             restic.prune();
+        }
+    }
+
+    /** Returns the IDs of the snapshots that retention would remove now. */
+    public List<String> expired() throws IOException, InterruptedException {
+        ClusterState state = cluster.read();
+        try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
+            return Retention.removal(
+                            restic.snapshots(), Lookups.requireCluster(state).getId(), settings(state), state)
+                    .ids();
         }
     }
 
@@ -346,7 +348,7 @@ public final class BackupRunner {
                     .filter(each -> each.clusterId().equals(clusterId)
                             && !RecipeSnapshots.isData(each)
                             && (!RecipeSnapshots.includes(each) || index.isWhole(each))
-                            && !List.of(ResticSnapshot.PARTIAL, ResticSnapshot.TAKEOVER)
+                            && !List.of(ResticSnapshot.PARTIAL, ResticSnapshot.TAKEOVER, ResticSnapshot.PROBE)
                                     .contains(each.tag())
                             && !AppSnapshots.includes(each))
                     .toList();

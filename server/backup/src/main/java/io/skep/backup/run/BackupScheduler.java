@@ -1,14 +1,18 @@
 package io.skep.backup.run;
 
 import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.run.BackupStatus.Step;
 import io.skep.common.LeaderJob;
 import io.skep.common.LeaderRunner;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.common.Times;
+import io.skep.control.data.volume.BackupRepositories;
+import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
 import io.skep.store.ClusterState;
+import io.skep.wire.BackupOutcome;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
@@ -16,6 +20,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,13 +39,16 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
     private final ResticDirectories directories;
     private final NodeConditions conditions;
     private final InstantSource clock;
-    private volatile Instant lastAttempt;
+    private final Instant createdAt;
+
+    /** By the names of the repositories. */
+    private final Map<String, Instant> lastAttempts = new ConcurrentHashMap<>();
 
     public BackupScheduler(ResticDirectories directories, NodeConditions conditions, InstantSource clock) {
         this.directories = directories;
         this.conditions = conditions;
         this.clock = clock;
-        this.lastAttempt = clock.instant();
+        this.createdAt = clock.instant();
     }
 
     @Override
@@ -57,18 +66,27 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
     @Override
     public List<LeaderJob> jobs(BackupCluster cluster) {
         Instant now = clock.instant();
-        BackupStatus status = new BackupStatus(cluster.localState(), now);
-        conditions.replace(NodeCondition.Type.BACKUP, status.conditions());
         List<LeaderJob> jobs = new ArrayList<>();
-        Instant next = status.nextRun();
-        boolean complete = next != null && !now.isBefore(next);
-        if (complete
-                || (next != null && Duration.between(lastAttempt, now).abs().compareTo(RETRY) >= 0)) {
-            jobs.add(LeaderJob.once("backup", AFTER_INTERRUPTION, _ -> run(cluster, complete)));
+        List<NodeCondition> problems = new ArrayList<>();
+        for (String name : BackupRepositories.names(cluster.localState())) {
+            RepositoryView repository = new RepositoryView(cluster, name);
+            BackupStatus status = new BackupStatus(repository.localState(), now);
+            problems.addAll(status.conditions());
+            // Each has jobs of its own, so that one which hangs delays no other.
+            String suffix = name.equals(BackupRepositories.DEFAULT_NAME) ? "" : " " + name;
+            Instant next = status.nextRun();
+            boolean complete = next != null && !now.isBefore(next);
+            Duration idle = Duration.between(lastAttempts.getOrDefault(name, createdAt), now)
+                    .abs();
+            if (complete || (next != null && idle.compareTo(RETRY) >= 0)) {
+                jobs.add(
+                        LeaderJob.once("backup" + suffix, AFTER_INTERRUPTION, _ -> run(cluster, repository, complete)));
+            }
+            if (!dueVolumes(repository.localState()).isEmpty()) {
+                jobs.add(LeaderJob.once("due-backups" + suffix, AFTER_INTERRUPTION, _ -> runDue(repository)));
+            }
         }
-        if (!dueVolumes(cluster.localState()).isEmpty()) {
-            jobs.add(LeaderJob.once("due-backups", AFTER_INTERRUPTION, _ -> runDue(cluster)));
-        }
+        conditions.replace(NodeCondition.Type.BACKUP, problems);
         return jobs;
     }
 
@@ -77,11 +95,21 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
                 .filter(volume -> volume.getBackupReview().hasDueSince())
                 .map(VolumeRecord::getName)
                 .toList();
-        return due.isEmpty() || Rehearsal.isActive(state)
+        return due.isEmpty() || Rehearsal.isActive(state) || isOutOfReach(state)
                 ? List.of()
                 : BackupStatus.volumes(new BackupStatus(state, clock.instant()).steps()).stream()
                         .filter(name -> due.contains(name) && BackupRun.isFree(state, name, clock))
                         .toList();
+    }
+
+    /** Its volumes then wait for the retry of its state. */
+    private static boolean isOutOfReach(ClusterState state) {
+        return BackupRepositories.areSeveral(state)
+                && !Lookups.requireCluster(state)
+                        .getBackups()
+                        .getStepsOrDefault(ResticSnapshot.STATE, BackupOutcome.getDefaultInstance())
+                        .getError()
+                        .isEmpty();
     }
 
     private void runDue(BackupCluster cluster) {
@@ -94,7 +122,7 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
         }
     }
 
-    private void run(BackupCluster cluster, boolean complete) {
+    private void run(BackupCluster whole, RepositoryView cluster, boolean complete) {
         Instant start = clock.instant();
         try {
             // A new leader may not have applied the record of the last run yet.
@@ -114,12 +142,14 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
             var _ = run.run(BackupStatus.volumes(steps), BackupStatus.kinds(steps), limit);
             if (complete && !run.isUnfinished()) {
                 var _ = cluster.execute(UpdateBackups.newBuilder().setRunCompleted(Times.of(clock.instant())));
-                new DrillRunner(cluster, directories).runDue(clock.instant());
+                if (cluster.name().equals(BackupRepositories.first(whole.localState()))) {
+                    new DrillRunner(cluster, directories).runDue(clock.instant());
+                }
             }
         } catch (InterruptedException _) {
             LOG.info("backup: stopped, because this node is no longer the leader");
         } finally {
-            lastAttempt = clock.instant();
+            lastAttempts.put(cluster.name(), clock.instant());
         }
     }
 

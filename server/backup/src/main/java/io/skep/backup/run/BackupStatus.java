@@ -1,6 +1,7 @@
 package io.skep.backup.run;
 
 import com.google.protobuf.Timestamp;
+import io.skep.backup.app.AppCoverage;
 import io.skep.backup.app.NodeApp;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.NodeCondition;
@@ -8,6 +9,7 @@ import io.skep.common.Times;
 import io.skep.common.text.ShellWords;
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.volume.BackupLabels;
+import io.skep.control.data.volume.BackupRepositories;
 import io.skep.control.model.DumpFailure;
 import io.skep.store.ClusterState;
 import io.skep.store.view.StackFileTree;
@@ -19,9 +21,14 @@ import io.skep.wire.ProjectBackup;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +40,7 @@ public final class BackupStatus {
     static final String PROJECT = "project";
     static final String RETENTION = "retention";
 
+    private static final int HOUR_SECONDS = 3600;
     private static final Duration OVERDUE_MARGIN_MIN = Duration.ofMinutes(10);
     private static final int DRILL_INTERVAL_SECONDS_DEFAULT = 30 * 86_400;
     private static final int CHECK_INTERVAL_SECONDS_DEFAULT = 7 * 86_400;
@@ -85,8 +93,35 @@ public final class BackupStatus {
             return null;
         }
         long since = pastSeconds(backups.getSince());
-        long after = Math.max(since, pastSeconds(backups.getLastRun())) - settings.getOffsetSeconds();
-        return Instant.ofEpochSecond((Math.floorDiv(after, interval) + 1) * interval + settings.getOffsetSeconds());
+        ZonedDateTime last = Instant.ofEpochSecond(Math.max(since, pastSeconds(backups.getLastRun())))
+                .atZone(zone(settings));
+        // A shorter interval keeps its length when the clocks change, and a longer one its time of day.
+        ZoneId zone = interval > HOUR_SECONDS ? last.getZone() : last.getOffset();
+        long after = last.toLocalDateTime().toEpochSecond(ZoneOffset.UTC) - settings.getOffsetSeconds();
+        return LongStream.iterate(Math.floorDiv(after, interval) + 1, slot -> slot + 1)
+                .mapToObj(slot -> LocalDateTime.ofEpochSecond(
+                                slot * interval + settings.getOffsetSeconds(), 0, ZoneOffset.UTC)
+                        .atZone(zone)
+                        .toInstant())
+                .filter(last.toInstant()::isBefore)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    public static ZoneId zone(BackupSettings settings) {
+        return ZoneId.of(settings.getTimeZone().isEmpty() ? "UTC" : settings.getTimeZone());
+    }
+
+    /** Returns whether each repository has a backup, and none has failed or is overdue since. */
+    public static boolean areCurrent(ClusterState state, Instant now) {
+        List<String> names = BackupRepositories.names(state);
+        return !names.isEmpty()
+                && names.stream()
+                        .flatMap(name -> new BackupStatus(BackupRepositories.view(state, name), now).steps().stream())
+                        .noneMatch(step -> step.failed()
+                                || step.overdue()
+                                || (step.kind().equals(ResticSnapshot.STATE) && step.lastSuccess() == null))
+                && AppCoverage.unsaved(state).isEmpty();
     }
 
     /** A time from a clock that was far ahead must neither postpone backups nor hide that they are overdue. */
@@ -180,7 +215,7 @@ public final class BackupStatus {
                 success,
                 volume.getBackupError(),
                 isOverdue(success != null ? success : Times.of(volume.getMeta().getCreatedAt()), 0),
-                VolumeJobs.isActive(volume));
+                VolumeJobs.isActive(volume) && !BackupRepositories.isBusyElsewhere(state, volume));
     }
 
     private Step step(NodeApp app) {
@@ -237,7 +272,8 @@ public final class BackupStatus {
     }
 
     /** Describes a step that failed or is overdue. */
-    public static NodeCondition condition(Step step) {
+    public NodeCondition condition(Step step) {
+        String option = BackupRepositories.areSeveral(state) ? " --name " + BackupRepositories.first(state) : "";
         String what = switch (step.kind()) {
             case VOLUME, PROJECT -> "the backup of " + step.name();
             case CHECK -> "the check of the backup repository";
@@ -248,8 +284,8 @@ public final class BackupStatus {
         Instant success = step.lastSuccess();
         return new NodeCondition(
                 NodeCondition.Type.BACKUP,
-                step.name(),
-                what
+                RepositoryView.about(state, step.name()),
+                RepositoryView.about(state, what)
                         + (step.failed() ? " failed: " + step.error() : " is overdue")
                         + (success == null
                                 ? "; it has never succeeded"
@@ -257,6 +293,7 @@ public final class BackupStatus {
                 "remove the cause, and run it again\n"
                         + (step.volume().isEmpty()
                                 ? "skep backup " + (step.kind().equals(CHECK) ? CHECK : "run")
-                                : "skep backup run " + ShellWords.quote(step.volume())));
+                                : "skep backup run " + ShellWords.quote(step.volume()))
+                        + option);
     }
 }

@@ -17,6 +17,7 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.OlderNodes;
+import io.skep.control.project.ImageVersions;
 import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -219,7 +220,17 @@ public final class ProjectRunner {
                                 .putAllImageSnapshots(saved.images())
                                 .setSnapshot(saved.snapshot().id())
                                 .build());
-        if (!order.getDryRun()
+        if (!order.getPath().isEmpty()) {
+            return new AppRestoreReport(
+                    SavedApps.appName(record.getName()),
+                    DisplayFormat.name(node),
+                    saved.snapshot().shortId(),
+                    saved.snapshot().time().truncatedTo(ChronoUnit.SECONDS),
+                    List.of(),
+                    outcome.existing(),
+                    new AppRestoreReport.Outcome(
+                            List.of(), List.of(), false, List.of(), saved.passedOver(), outcome.notes()));
+        } else if (!order.getDryRun()
                 && !(order.getUnlessExisting() && !outcome.existing().isEmpty())) {
             UpdateBackups.Builder change = UpdateBackups.newBuilder();
             change.getProjectRestoredBuilder().setKey(record.getKey()).setNodeId(node.getId());
@@ -240,7 +251,9 @@ public final class ProjectRunner {
                 DisplayFormat.name(node),
                 saved.snapshot().shortId(),
                 saved.snapshot().time().truncatedTo(ChronoUnit.SECONDS),
-                RecipeSnapshots.imageNames(saved.recipe()),
+                RecipeSnapshots.versions(saved.recipe()).stream()
+                        .map(ImageVersions::text)
+                        .toList(),
                 data.stream().map(ProjectRecipe.Data.Builder::getSource).toList(),
                 new AppRestoreReport.Outcome(
                         outcome.existing(),

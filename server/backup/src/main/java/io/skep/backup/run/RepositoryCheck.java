@@ -49,6 +49,11 @@ public final class RepositoryCheck {
                     e.getMessage() + "; for the details run \"restic check --read-data\" on the repository", e);
         }
         requireSnapshots(state, own);
+        if (cluster.getBackups().getSettings().getRepository().getAppendOnly()
+                && !restic.refusesDeletion(cluster.getId())) {
+            throw new IOException(
+                    "it is no longer append-only: it has let this manager delete a test snapshot; correct its server, or accept that by naming it again with \"skep backup configure --repository\"");
+        }
         ResticSnapshot newest = own.reversed().stream()
                 .filter(each -> each.tag().equals(ResticSnapshot.STATE))
                 .findFirst()

@@ -97,6 +97,19 @@ public final class RepositorySetup {
         }
     }
 
+    /** Returns a repository that is marked as append-only if it refuses a deletion. */
+    public BackupRepository withAppendOnly(BackupRepository repository, String clusterId)
+            throws IOException, InterruptedException {
+        if (repository.getReadOnly() || !ResticLocation.mayBeAppendOnly(repository.getLocation())) {
+            return repository;
+        }
+        try (Restic restic = new Restic(repository, directories)) {
+            return repository.toBuilder()
+                    .setAppendOnly(restic.refusesDeletion(clusterId))
+                    .build();
+        }
+    }
+
     /** Whether a repository is a directory on the file system that has this node's volumes. */
     public boolean isOnDataDisk(BackupRepository repository) throws IOException {
         // restic has created its cache in the data root by now.

@@ -6,16 +6,19 @@ import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.Times;
+import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.model.Lookups;
 import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
 import io.skep.wire.BackupSettings;
+import io.skep.wire.VolumeRecord;
 import java.time.DayOfWeek;
 import java.time.LocalDate;
 import java.time.YearMonth;
-import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -27,6 +30,36 @@ import java.util.stream.Collectors;
  */
 final class Retention {
     private Retention() {}
+
+    /** @param freesSpace whether a prune is worth its time afterwards */
+    record Removal(List<String> ids, boolean freesSpace) {}
+
+    /** Returns a cluster's expired snapshots, and the first passes that no backup needs any more. */
+    static Removal removal(List<ResticSnapshot> all, String clusterId, BackupSettings policy, ClusterState state) {
+        Map<Boolean, List<ResticSnapshot>> byPartial = all.stream()
+                .filter(each -> each.clusterId().equals(clusterId))
+                .collect(Collectors.partitioningBy(each -> each.tag().equals(ResticSnapshot.PARTIAL)));
+        List<ResticSnapshot> expired = expired(byPartial.getOrDefault(false, List.of()), policy, state);
+        List<ResticSnapshot> removed = new ArrayList<>(expired);
+        // A running backup needs its first pass.
+        if (state.volumes().values().stream().noneMatch(VolumeJobs::isActive)
+                && !isSavingProject(state, byPartial.getOrDefault(false, List.of()))) {
+            // The next backup of a volume reads only what differs from its last first pass.
+            Set<String> volumes = state.volumes().values().stream()
+                    .map(VolumeRecord::getUid)
+                    .collect(Collectors.toCollection(HashSet::new));
+            byPartial.getOrDefault(true, List.of()).reversed().stream()
+                    .filter(first -> !volumes.remove(first.generation().replaceFirst("/.*", "")))
+                    .forEach(removed::add);
+        }
+        return new Removal(
+                removed.stream()
+                        .filter(each -> each.path().isEmpty() || RecipeSnapshots.includes(each))
+                        .map(ResticSnapshot::id)
+                        .distinct()
+                        .toList(),
+                !expired.isEmpty());
+    }
 
     /**
      * Returns the snapshots that a policy does not keep.
@@ -80,9 +113,9 @@ final class Retention {
     private static void apply(BackupSettings policy, List<ResticSnapshot> newestFirst, Set<ResticSnapshot> kept) {
         keepLastOfGenerations(newestFirst, kept);
         keep(newestFirst, policy.getKeepLast(), ResticSnapshot::id, kept);
-        keep(newestFirst, policy.getKeepDaily(), Retention::day, kept);
-        keep(newestFirst, policy.getKeepWeekly(), each -> day(each).with(DayOfWeek.MONDAY), kept);
-        keep(newestFirst, policy.getKeepMonthly(), each -> YearMonth.from(day(each)), kept);
+        keep(newestFirst, policy.getKeepDaily(), each -> day(each, policy), kept);
+        keep(newestFirst, policy.getKeepWeekly(), each -> day(each, policy).with(DayOfWeek.MONDAY), kept);
+        keep(newestFirst, policy.getKeepMonthly(), each -> YearMonth.from(day(each, policy)), kept);
     }
 
     /** Compares neighbours, because a restored cluster state may use a generation's number again. */
@@ -107,7 +140,7 @@ final class Retention {
         }
     }
 
-    private static LocalDate day(ResticSnapshot snapshot) {
-        return LocalDate.ofInstant(snapshot.time(), ZoneOffset.UTC);
+    private static LocalDate day(ResticSnapshot snapshot, BackupSettings policy) {
+        return LocalDate.ofInstant(snapshot.time(), BackupStatus.zone(policy));
     }
 }

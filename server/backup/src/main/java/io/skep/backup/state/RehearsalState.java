@@ -63,6 +63,7 @@ public final class RehearsalState {
         }
         if (real.getBackups().hasSettings()) {
             cluster.getBackupsBuilder()
+                    .clearOthers()
                     .getSettingsBuilder()
                     .setIntervalSeconds(0)
                     .getRepositoryBuilder()

@@ -85,6 +85,7 @@ public final class RestoredCluster {
         }
         if (cluster.hasBackups()) {
             cluster.getBackupsBuilder().setSince(Times.of(now));
+            cluster.getBackupsBuilder().getOthersBuilderList().forEach(other -> other.setSince(Times.of(now)));
         }
         transaction.put(Kind.CLUSTER, cluster.build());
         return transaction.commit();

@@ -11,6 +11,7 @@ import io.skep.wire.BackupOutcome;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterBackups;
+import io.skep.wire.VolumeBackupResults;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -28,12 +29,16 @@ final class BackupStatusTest {
     }
 
     private BackupStatus at(String dayAndHour) {
+        return new BackupStatus(state(), march(dayAndHour));
+    }
+
+    private ClusterState state() {
         Transaction transaction = new Transaction(ClusterState.empty(), Instant.EPOCH);
         transaction.put(
                 Kind.CLUSTER,
                 Cluster.newBuilder().setId("c").setBackups(backups).build());
         transaction.put(Kind.VOLUME, volume.build());
-        return new BackupStatus(transaction.commit(), march(dayAndHour));
+        return transaction.commit();
     }
 
     @Test
@@ -47,6 +52,42 @@ final class BackupStatusTest {
         backups.getSettingsBuilder().setIntervalSeconds(0);
         assertThat(at("09T13").nextRun()).isNull();
         assertThat(at("30T13").conditions()).isEmpty();
+    }
+
+    @Test
+    void keepsTheLocalTimeOfDayWhenTheClocksChange() {
+        backups.getSettingsBuilder().setTimeZone("Europe/Berlin");
+        backups.setLastRun(Times.of(march("27T02")));
+        assertThat(at("27T13").nextRun()).isEqualTo(march("28T02"));
+        backups.setLastRun(Times.of(march("28T02")));
+        assertThat(at("28T13").nextRun()).isEqualTo(march("29T01"));
+        // That night has no 02:00.
+        backups.getSettingsBuilder().setOffsetSeconds(2 * 3600);
+        assertThat(at("28T13").nextRun()).isEqualTo(march("29T01"));
+        backups.setLastRun(Times.of(march("29T01")));
+        assertThat(at("29T13").nextRun()).isEqualTo(march("30T00"));
+    }
+
+    @Test
+    void backupsAreCurrentOnlyIfThoseOfEachRepositoryAre() {
+        assertThat(BackupStatus.areCurrent(state(), march("01T13"))).isFalse();
+        volume.getLastBackupBuilder().setAt(Times.of(march("02T03")));
+        backups.putSteps(
+                "state",
+                BackupOutcome.newBuilder()
+                        .setSucceededAt(Times.of(march("02T03")))
+                        .build());
+        assertThat(BackupStatus.areCurrent(state(), march("02T13"))).isTrue();
+        assertThat(BackupStatus.areCurrent(state(), march("03T16"))).isFalse();
+
+        backups.addOthers(backups.clone().setName("offsite"));
+        assertThat(BackupStatus.areCurrent(state(), march("03T10"))).isFalse();
+        volume.putOtherBackups(
+                "offsite",
+                VolumeBackupResults.newBuilder()
+                        .setLastBackup(volume.getLastBackup())
+                        .build());
+        assertThat(BackupStatus.areCurrent(state(), march("03T10"))).isTrue();
     }
 
     @Test

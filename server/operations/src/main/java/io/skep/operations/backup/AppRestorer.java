@@ -58,7 +58,9 @@ public final class AppRestorer {
         Optional<ProjectBackup> project = AppSaver.find(state, request.app()).isPresent()
                 ? Optional.empty()
                 : ProjectBackups.find(state, request.app());
-        if (project.isPresent()) {
+        if (!request.path().isEmpty()) {
+            return restorePath(state, project, request, at);
+        } else if (project.isPresent()) {
             return restore(
                     project.get(),
                     request.node(),
@@ -75,6 +77,38 @@ public final class AppRestorer {
         }
         return new StackRestorer(provider, cluster, directories, engine, projects)
                 .restore(request.app(), at, request.dryRun());
+    }
+
+    /** A stack may have files on several nodes. */
+    private AppRestoreReport restorePath(
+            ClusterState state, Optional<ProjectBackup> project, AppRestoreReport.Request request, @Nullable Instant at)
+            throws IOException, InterruptedException {
+        if (!request.node().isEmpty()) {
+            throw new ApiException(400, "a path is restored on the app's own node; omit --to");
+        }
+        Optional<String> stack = AppSaver.find(state, request.app()).map(SavedApps::ofStack);
+        ApiException missing = new ApiException(
+                404, "no backup of " + request.app() + " has " + request.path() + "; see \"skep backup status\"");
+        for (ProjectBackup record : ProjectBackups.all(state)) {
+            if (project.equals(Optional.of(record))
+                    || (stack.equals(Optional.of(record.getName())) && !record.getGone())) {
+                try {
+                    return projects.restore(
+                            record,
+                            ProjectRunner.ready(state, record.getNodeId()),
+                            at,
+                            ProjectRestoreOrder.newBuilder()
+                                    .setPath(request.path())
+                                    .setDryRun(request.dryRun()));
+                } catch (NodeRequests.RejectedException e) {
+                    missing = new ApiException(e.status(), String.valueOf(e.getMessage()));
+                    if (e.status() != 404) {
+                        break;
+                    }
+                }
+            }
+        }
+        throw missing;
     }
 
     public AppRestoreReport restoreData(ProjectBackups.Data data, String node, @Nullable Instant at, boolean dryRun)

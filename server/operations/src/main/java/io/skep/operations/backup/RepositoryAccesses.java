@@ -4,11 +4,12 @@ import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.backup.restic.ResticLocation;
 import io.skep.wire.BackupRepository;
+import java.util.stream.Stream;
 
 /** Validates the access to a repository that a request gives. */
 public final class RepositoryAccesses {
 
-    private static final int SSH_FILE_LENGTH_MAX = 64 << 10;
+    private static final int CREDENTIAL_LENGTH_MAX = 64 << 10;
 
     private RepositoryAccesses() {}
 
@@ -21,12 +22,14 @@ public final class RepositoryAccesses {
                 .setS3Region(in.s3Region())
                 .setSshPrivateKey(in.sshPrivateKey())
                 .setSshKnownHosts(in.sshKnownHosts())
+                .setRestUsername(in.restUsername())
+                .setRestPassword(in.restPassword())
+                .setCaCertificate(in.caCertificate())
                 .build();
-        if (Math.max(
-                        repository.getSshPrivateKey().length(),
-                        repository.getSshKnownHosts().length())
-                > SSH_FILE_LENGTH_MAX) {
-            throw new ApiException(400, "the SSH key and the known hosts are limited to 64 KiB each");
+        if (Stream.of(in.sshPrivateKey(), in.sshKnownHosts(), in.restUsername(), in.restPassword(), in.caCertificate())
+                .anyMatch(text -> text.length() > CREDENTIAL_LENGTH_MAX)) {
+            throw new ApiException(
+                    400, "the SSH key, the known hosts and the other credentials are limited to 64 KiB each");
         }
         try {
             ResticLocation.validate(repository);

@@ -68,6 +68,7 @@ final class StackRestorer {
     private final ClusterProvider provider;
     private static final Duration STOP_TIMEOUT = Duration.ofMinutes(10);
 
+    private final BackupCluster cluster;
     private final BackupRunner runner;
     private final ProjectRunner parts;
     private final ResticDirectories directories;
@@ -81,6 +82,7 @@ final class StackRestorer {
             EngineProvider engine,
             ProjectRunner parts) {
         this.provider = provider;
+        this.cluster = cluster;
         this.runner = new BackupRunner(cluster, directories);
         this.parts = parts;
         this.directories = directories;
@@ -103,7 +105,7 @@ final class StackRestorer {
     /** Returns the backup of the state that followed a stack's last sound data, if its latest data is suspect. */
     private Optional<ResticSnapshot> lastSound(ClusterState saved, String name)
             throws IOException, InterruptedException {
-        ClusterState state = provider.cluster().read();
+        ClusterState state = cluster.read();
         Optional<Instant> soundAt = AppSaver.find(saved, name).stream()
                 .flatMap(stack -> new AppVolumes(saved).backedUp(stack).stream())
                 .map(volume -> BackupRecords.verdict(
@@ -128,8 +130,7 @@ final class StackRestorer {
                                 + "; see \"skep backup status\", or choose another time with --at"));
         List<Service> services = AppSaver.apps(saved).getOrDefault(stack, List.of());
         AppBackup app = AppSaver.recorded(saved, stack).orElse(AppBackup.getDefaultInstance());
-        ClusterState state = provider.cluster().read();
-
+        ClusterState state = cluster.read();
         Map<VolumeRecord, ResticSnapshot> volumes = new LinkedHashMap<>();
         List<String> missing = new ArrayList<>();
         for (VolumeRecord volume : new AppVolumes(saved).backedUp(stack)) {
@@ -247,7 +248,7 @@ final class StackRestorer {
             throws IOException, InterruptedException {
         String stopped = "; " + StackUpdates.title(stack) + " stays stopped until you repeat the restore";
         ImageRestorer images = new ImageRestorer(engine.engine().images(), directories);
-        BackupSettings settings = BackupRunner.settings(provider.cluster().localState());
+        BackupSettings settings = BackupRunner.settings(cluster.localState());
         images.fetch(settings.getRepository(), app.getImagesList());
         change(
                 ChangeServices.Action.STOP,

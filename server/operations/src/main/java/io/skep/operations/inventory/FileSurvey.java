@@ -4,15 +4,22 @@ import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.skep.common.volume.OldData;
 import io.skep.engine.copy.PartialTree;
+import io.skep.linux.FileNames;
 import io.skep.linux.FileStatus;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
 import java.time.temporal.ChronoField;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 
 /**
  * Measures a tree whose files may hold secrets. An encrypted archive is uploaded again after any change, so large files
@@ -26,6 +33,10 @@ public final class FileSurvey {
     private static final int BULK_MAX = 50;
 
     private static final int ENTRY_BYTES = 4096;
+
+    /** See https://bford.info/cachedir/. */
+    private static final byte[] CACHE_SIGNATURE =
+            "Signature: 8a477f597d28d172789f06886806bc55".getBytes(StandardCharsets.US_ASCII);
 
     private final PartialTree tree;
     private final Deque<Open> open = new ArrayDeque<>();
@@ -62,8 +73,29 @@ public final class FileSurvey {
                         || (name.startsWith(".skep-") && status.uid() == 0 && (status.mode() & 0777) == 0700));
     }
 
+    /** Returns what a backup skips in a tree: Skep's own directories, and caches. */
+    public static BiPredicate<String, FileStatus> skips(PartialTree tree) {
+        return (path, status) -> isSkeps(path, status)
+                || (status.isDirectory()
+                        && !path.isEmpty()
+                        && isCache(tree.root().resolve(FileNames.path(path))));
+    }
+
+    /** Returns whether a directory is marked with a {@code CACHEDIR.TAG}. */
+    static boolean isCache(Path directory) {
+        Path tag = directory.resolve("CACHEDIR.TAG");
+        if (!Files.isRegularFile(tag) || Files.isSymbolicLink(tag)) {
+            return false;
+        }
+        try (InputStream in = Files.newInputStream(tag, LinkOption.NOFOLLOW_LINKS)) {
+            return Arrays.equals(in.readNBytes(CACHE_SIGNATURE.length), CACHE_SIGNATURE);
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     private boolean visit(String path, FileStatus status) {
-        if (isSkeps(path, status) || status.isSocket()) {
+        if (skips(tree).test(path, status) || status.isSocket()) {
             return false;
         }
         leaveUpTo(path);
@@ -137,7 +169,7 @@ public final class FileSurvey {
     public static long digest(PartialTree unit) throws IOException {
         long[] sum = {0};
         unit.walk((path, status) -> {
-            boolean counts = !isSkeps(path, status) && !status.isSocket();
+            boolean counts = !skips(unit).test(path, status) && !status.isSocket();
             sum[0] += counts ? digest(path, status) : 0;
             return counts;
         });

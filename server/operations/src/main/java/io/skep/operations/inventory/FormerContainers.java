@@ -103,4 +103,13 @@ public final class FormerContainers {
     synchronized void forget(ContainerRecord container) throws IOException {
         Files.deleteIfExists(file(container));
     }
+
+    /** Forgets all containers of a project. */
+    public synchronized void forget(String project) throws IOException {
+        for (ContainerRecord record : all()) {
+            if (record.getConfig().getLabelsOrDefault(ProjectMember.PROJECT, "").equals(project)) {
+                forget(record);
+            }
+        }
+    }
 }

@@ -131,7 +131,7 @@ public final class NodeData {
         return found != null && !isAnonymous(found);
     }
 
-    static boolean isAnonymous(Volume volume) {
+    public static boolean isAnonymous(Volume volume) {
         return volume.containsLabels(Volumes.ANONYMOUS) || volume.getName().matches("[0-9a-f]{64}");
     }
 
@@ -231,7 +231,7 @@ public final class NodeData {
     }
 
     /** Takes a host path, or a volume's name with an optional path inside. The latter is relative if it is not here. */
-    Path real(String source) {
+    public Path real(String source) {
         return realPaths.computeIfAbsent(source, _ -> {
             if (source.startsWith("/")) {
                 return engine.containers().holds().realPath(source);
@@ -268,7 +268,7 @@ public final class NodeData {
     List<Path> ownTrees() {
         return Stream.concat(
                         Stream.of(dataRoot, real(engine.settings().execRoot().toString())),
-                        Stream.of(scope.getRepositoryLocation())
+                        Stream.concat(Stream.of(scope.getRepositoryLocation()), scope.getOtherLocationsList().stream())
                                 .filter(location -> location.startsWith("/"))
                                 .map(this::real))
                 .toList();
@@ -324,6 +324,17 @@ public final class NodeData {
                         && other.getValue().values().stream()
                                 .anyMatch(place -> place.real().equals(real(source))
                                         && place.writers().stream().anyMatch(user -> user.container() != null)))
+                .map(other -> SavedApps.appName(other.getKey()))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the other apps that mount a real path, or a part of it. */
+    public Set<String> otherUsers(String app, Path real) {
+        return places.entrySet().stream()
+                .filter(other -> !other.getKey().equals(app)
+                        && other.getValue().values().stream()
+                                .anyMatch(place ->
+                                        !place.uses().isEmpty() && place.real().startsWith(real)))
                 .map(other -> SavedApps.appName(other.getKey()))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -393,11 +404,11 @@ public final class NodeData {
         return users.getOrDefault(app, List.of());
     }
 
-    Collection<AppPlace> places(String app) {
+    public Collection<AppPlace> places(String app) {
         return places.getOrDefault(app, Map.of()).values();
     }
 
-    Set<String> directories(String app) {
+    public Set<String> directories(String app) {
         return directories.getOrDefault(app, Set.of());
     }
 

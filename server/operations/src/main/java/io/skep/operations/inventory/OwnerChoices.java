@@ -54,7 +54,8 @@ final class OwnerChoices {
             Map<String, String> labels = volume == null ? Map.of() : volume.getLabelsMap();
             if (labels.getOrDefault(SkepLabel.BACKUP.key(), place.mode()).equalsIgnoreCase("off")) {
                 choices.put(place.real(), Choice.OFF);
-            } else if (labels.getOrDefault(SkepLabel.VOLUME.key(), "").equals("ephemeral")) {
+            } else if (labels.getOrDefault(SkepLabel.VOLUME.key(), "").equals("ephemeral")
+                    || (place.real().isAbsolute() && FileSurvey.isCache(place.real()))) {
                 choices.put(place.real(), Choice.DISPOSABLE);
             }
         }

@@ -122,7 +122,7 @@ final class AppUpload {
         for (AppContents.Data each : contents.data()) {
             try {
                 Count count = newCount(each);
-                data.put(each, new ObservedTree(each.tree(), FileSurvey::isSkeps, count));
+                data.put(each, new ObservedTree(each.tree(), FileSurvey.skips(each.tree()), count));
                 counts.put(each, count);
             } catch (IOException e) {
                 miss(each.place().source(), e);
@@ -134,9 +134,9 @@ final class AppUpload {
             try {
                 Map<PartialTree, ObservedTree> parts = new LinkedHashMap<>();
                 for (PartialTree part : each.bulk()) {
-                    parts.put(part, new ObservedTree(part, FileSurvey::isSkeps, (_, _) -> true));
+                    parts.put(part, new ObservedTree(part, FileSurvey.skips(part), (_, _) -> true));
                 }
-                ObservedTree tree = new ObservedTree(each.tree(), FileSurvey::isSkeps, (_, _) -> true);
+                ObservedTree tree = new ObservedTree(each.tree(), FileSurvey.skips(each.tree()), (_, _) -> true);
                 archives.provide(tree);
                 files.put(each.tree(), tree);
                 bulk.putAll(parts);

@@ -23,7 +23,7 @@ import java.util.Set;
  * links between them.
  */
 final class DownloadBatch {
-    private final Restic restic;
+
     private final Path directory;
     /** By snapshot, the place of each tree. */
     private final Map<String, Map<PartialTree, Path>> trees = new LinkedHashMap<>();
@@ -35,8 +35,7 @@ final class DownloadBatch {
 
     private record Archive(ProjectRecipe.Sealed sealed, String key, Path file, List<Path> bulk, Path place) {}
 
-    DownloadBatch(Restic restic, Path directory) {
-        this.restic = restic;
+    DownloadBatch(Path directory) {
         this.directory = directory;
     }
 
@@ -85,7 +84,7 @@ final class DownloadBatch {
         return place;
     }
 
-    void run() throws IOException, InterruptedException {
+    void run(Restic restic) throws IOException, InterruptedException {
         Path download = directory.resolve("download");
         for (Map.Entry<Path, String> entry : entries.entrySet()) {
             Files.move(restic.restoreEntry(entry.getValue(), Files.createDirectories(download)), entry.getKey());

@@ -43,7 +43,7 @@ final class DrillMounts {
     }
 
     void download(RecipeDownloads downloads) throws IOException, InterruptedException {
-        DownloadBatch batch = downloads.batch(scratch.resolve("data"));
+        DownloadBatch batch = new DownloadBatch(scratch.resolve("data"));
         for (ProjectRecipe.Data data : recipe.getDataList()) {
             trees.put(real(data.getSource()), batch.add(data));
         }
@@ -54,7 +54,7 @@ final class DrillMounts {
                 case SETTING, TOP_FILES, UNRECOGNIZED -> {}
             }
         }
-        batch.run();
+        batch.run(downloads.restic());
         try (ConfinedRoot root = ConfinedRoot.of(Files.createDirectory(files()))) {
             for (SavedPaths.Entry entry : recipe.getFiles().getEntriesList()) {
                 String parent = entry.getPath().replaceFirst("/[^/]*$", "");

@@ -12,6 +12,7 @@ import io.skep.operations.inventory.FormerContainers;
 import io.skep.operations.inventory.HostSettings;
 import io.skep.operations.inventory.NodeData;
 import io.skep.task.data.backup.Moments;
+import io.skep.wire.BackupScope;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
 import io.skep.wire.InventoryOrder;
@@ -23,6 +24,7 @@ import io.skep.wire.ProjectRestoreOrder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -84,6 +86,28 @@ public final class LocalProjectBackups {
                 LOG.error("backup: failed to finish the interrupted work on {}: {}", name, e.getMessage());
             }
         });
+    }
+
+    public RunningRecipe recipes() {
+        return new RunningRecipe(engine, host.json());
+    }
+
+    public NodeData data() throws IOException {
+        return host.inventory(BackupScope.getDefaultInstance());
+    }
+
+    public ProjectJournals journals() {
+        return host.journals();
+    }
+
+    /** Ends the backups of the directories that a project has left. */
+    public void forget(String project) throws IOException {
+        host.former().forget(project);
+    }
+
+    /** Completes a restore that has failed in the middle, and returns warnings. */
+    public List<String> finish(String project) throws InterruptedException {
+        return run(project, () -> host.installer(project).resume());
     }
 
     public NodeInventory inventory(InventoryOrder order) throws InterruptedException {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +43,17 @@ public final class ProjectJournals {
         return Files.exists(file(project))
                 ? ProjectJournal.parseFrom(Files.readAllBytes(file(project)))
                 : ProjectJournal.getDefaultInstance();
+    }
+
+    /** Returns the backup or restore point that a project has come from, or is being replaced with. */
+    public Optional<String> restoredFrom(String project) throws IOException {
+        ProjectJournal journal = read(project);
+        return Optional.of(journal.getOrder().getSnapshot())
+                .filter(snapshot -> !snapshot.isEmpty() && journal.getPhase() != ProjectJournal.Phase.DOWNLOADING);
+    }
+
+    public boolean isUnfinished(String project) throws IOException {
+        return read(project).getPhase() != ProjectJournal.Phase.DONE;
     }
 
     void write(String project, ProjectJournal journal) throws IOException {

@@ -64,6 +64,9 @@ final class ProjectRestorer {
     }
 
     AppRestoreReport.Outcome run() throws IOException, InterruptedException {
+        if (!order.getPath().isEmpty()) {
+            return new SinglePathRestore(host, order).run();
+        }
         ProjectJournal earlier = journals.read(name);
         boolean hadContainers = LocalProject.named(engine.containers(), name).isPresent();
         boolean done = whole
@@ -72,7 +75,9 @@ final class ProjectRestorer {
                 && (hadContainers
                         || !SavedApps.isProject(name)
                         || new RecipeObjects(recipe).containers().isEmpty());
-        List<String> missing = whole ? RecipeNeeds.missing(engine, recipe, "backup", List.of()) : List.of();
+        List<String> missing = whole
+                ? RecipeNeeds.missing(engine, recipe, order.hasRepository() ? "backup" : "restore point", List.of())
+                : List.of();
         if (!recipe.getArchitecture().equals(HostDescription.platform().getArchitecture())) {
             warnings.add(
                     "the backup was made on " + recipe.getArchitecture() + ", so its images may not run on this node");
@@ -103,7 +108,8 @@ final class ProjectRestorer {
             List<String> replaced = restore(earlier);
             long settled = System.nanoTime() + COMPOSE_RUN.toNanos();
             List<String> silent = whole ? Readiness.await(engine, name, recipe) : List.of();
-            if (whole && hadContainers) {
+            // After a rollback, the newer version is rejected.
+            if (whole && hadContainers && order.hasRepository()) {
                 TimeUnit.NANOSECONDS.sleep(settled - System.nanoTime());
             }
             return new AppRestoreReport.Outcome(
@@ -119,8 +125,7 @@ final class ProjectRestorer {
                 .setOrder(order.toBuilder().clearRepository())
                 .addAllStoppedIds(earlier.getStoppedIdsList())
                 .setSuffix(OldData.replacedSuffix());
-        try (Closer locks = Closer.create();
-                Restic restic = new Restic(order.getRepository(), host.directories())) {
+        try (Closer locks = Closer.create()) {
             for (String source : new TreeSet<>(Stream.concat(
                             recipe.getDataList().stream()
                                     .map(data -> recipe.getRealPathsOrDefault(data.getSource(), data.getSource())),
@@ -136,17 +141,11 @@ final class ProjectRestorer {
             }
             RestoreChanges changes = new RestoreChanges(host, order);
             notes.addAll(changes.notes);
-            RecipeDownloads downloads = new RecipeDownloads(engine, restic, order.getImageSnapshotsMap());
-            new StagedRestore(host, downloads, journal.addAllNewerFiles(changes.newerFiles))
-                    .download(changes)
-                    .ifPresent(notes::add);
-            for (ProjectRecipe.Image image : whole ? recipe.getImagesList() : List.<ProjectRecipe.Image>of()) {
-                var _ = host.directories().withStaging(staging -> {
-                    if (!downloads.has(image)) {
-                        downloads.provide(image, staging.resolve("image"));
-                    }
-                    return staging;
-                });
+            journal.addAllNewerFiles(changes.newerFiles);
+            if (order.hasRepository()) {
+                download(changes, journal);
+            } else {
+                new StagedRestore(host, journal).take(changes);
             }
             host.settings()
                     .adopt(whole ? recipe.getDaemonSettings() : ByteString.EMPTY)
@@ -160,6 +159,22 @@ final class ProjectRestorer {
         } finally {
             if (journals.read(name).getPhase() == ProjectJournal.Phase.DOWNLOADING) {
                 var _ = host.installer(name).resume();
+            }
+        }
+    }
+
+    private void download(RestoreChanges changes, ProjectJournal.Builder journal)
+            throws IOException, InterruptedException {
+        try (Restic restic = new Restic(order.getRepository(), host.directories())) {
+            RecipeDownloads downloads = new RecipeDownloads(engine, restic, order.getImageSnapshotsMap());
+            new StagedRestore(host, journal).download(changes, downloads).ifPresent(notes::add);
+            for (ProjectRecipe.Image image : whole ? recipe.getImagesList() : List.<ProjectRecipe.Image>of()) {
+                var _ = host.directories().withStaging(staging -> {
+                    if (!downloads.has(image)) {
+                        downloads.provide(image, staging.resolve("image"));
+                    }
+                    return staging;
+                });
             }
         }
     }

@@ -216,7 +216,7 @@ final class ProjectSaver {
     private void saveImages(List<ContainerRecord> records, Restic restic, ProjectRecipe.Builder recipe)
             throws InterruptedException {
         Map<String, ProjectRecipe.Image.Builder> images = new TreeMap<>();
-        RecipeObjects.images(records).forEach(image -> images.put(image.getId(), image));
+        RecipeObjects.images(engine, records).forEach(image -> images.put(image.getId(), image));
         if (name.equals(SavedApps.NODE)) {
             engine.images()
                     .queries()

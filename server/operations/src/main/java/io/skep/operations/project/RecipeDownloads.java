@@ -37,9 +37,8 @@ final class RecipeDownloads {
         return snapshots;
     }
 
-    /** Starts a download into a new directory. */
-    DownloadBatch batch(Path directory) {
-        return new DownloadBatch(restic, directory);
+    Restic restic() {
+        return restic;
     }
 
     /** Returns the disk space that a restore of some data needs. */

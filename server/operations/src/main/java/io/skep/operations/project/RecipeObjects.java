@@ -1,7 +1,9 @@
 package io.skep.operations.project;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.EngineException;
 import io.skep.common.json.JsonView;
+import io.skep.control.project.ImageVersions;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.ContainerRecord;
@@ -31,11 +33,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The containers, volumes and networks of a recipe, in the JSON of the API, which every later release reads. */
-final class RecipeObjects {
+public final class RecipeObjects {
     private final DockerSnapshot all;
     private final List<JsonView> own;
 
-    RecipeObjects(ProjectRecipe recipe) throws IOException {
+    public RecipeObjects(ProjectRecipe recipe) throws IOException {
         all = DockerSnapshot.parse(recipe.getObjects().toByteArray());
         own = new PlainContainers(
                         all,
@@ -101,7 +103,7 @@ final class RecipeObjects {
     }
 
     /** Returns a project's images, without the places that have them. */
-    static Collection<ProjectRecipe.Image.Builder> images(List<ContainerRecord> members) {
+    static Collection<ProjectRecipe.Image.Builder> images(Engine engine, List<ContainerRecord> members) {
         Map<String, ProjectRecipe.Image.Builder> images = new TreeMap<>();
         for (ContainerRecord record : members) {
             record.getMountsList().stream()
@@ -111,7 +113,10 @@ final class RecipeObjects {
                             id -> ProjectRecipe.Image.newBuilder().setId(id).addNames(mount.getName())));
             ProjectRecipe.Image.Builder image = images.computeIfAbsent(
                     record.getImageId(),
-                    id -> ProjectRecipe.Image.newBuilder().setId(id).setPlatform(record.getPlatform()));
+                    id -> ProjectRecipe.Image.newBuilder()
+                            .setId(id)
+                            .setPlatform(record.getPlatform())
+                            .setVersion(version(engine, record)));
             if (!image.getNamesList().contains(record.getConfig().getImage())) {
                 image.addNames(record.getConfig().getImage());
             }
@@ -133,7 +138,7 @@ final class RecipeObjects {
     }
 
     /** Returns the project's containers, each after those whose namespaces it joins. */
-    List<JsonView> containers() {
+    public List<JsonView> containers() {
         return own;
     }
 
@@ -172,5 +177,17 @@ final class RecipeObjects {
                         new ContainerRequests(all, container).creationWithNetworks(container.text("Image")))
                 .getBytes(StandardCharsets.UTF_8);
         return json.read(text, CreateContainer.getDefaultInstance());
+    }
+
+    /** Watchtower copies the labels of a container to its successor, so those may have the former version. */
+    public static String version(Engine engine, ContainerRecord record) {
+        try {
+            return record.getConfig().containsLabels(ImageVersions.LABEL)
+                    ? ImageVersions.version(engine.containers().imageLabels(record))
+                    : "";
+        } catch (EngineException _) {
+            // Its image has been removed by force.
+            return "";
+        }
     }
 }

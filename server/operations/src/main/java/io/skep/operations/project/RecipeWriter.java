@@ -152,7 +152,7 @@ final class RecipeWriter {
         if (recipe.getObjectsHash().equals(previous.getObjectsHash())) {
             recipe.setObjects(previous.getObjects()).clearNetworks().addAllNetworks(previous.getNetworksList());
         }
-        for (ProjectRecipe.Image.Builder image : RecipeObjects.images(records)) {
+        for (ProjectRecipe.Image.Builder image : RecipeObjects.images(engine, records)) {
             recipe.addImages(image.setDigest(engine.images().spares().versionOf(image.getId())));
         }
         List<String> before = previous.getDataList().stream()

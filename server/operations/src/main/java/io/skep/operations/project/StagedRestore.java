@@ -2,6 +2,8 @@ package io.skep.operations.project;
 
 import io.skep.certs.PrivateFiles;
 import io.skep.common.text.ByteSizes;
+import io.skep.engine.copy.PartialTree;
+import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.linux.AtomicFiles;
@@ -23,10 +25,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/** Downloads each of the {@link RestoreChanges} to the file system where it will stay, and notes it in the journal. */
+/** Brings each of the {@link RestoreChanges} to the file system where it will stay, and notes it in the journal. */
 final class StagedRestore {
     private final ProjectHost host;
-    private final RecipeDownloads downloads;
+
     private final ProjectJournal.Builder journal;
     private final ProjectRecipe recipe;
     /** By the mount and the subvolume in which a file can be renamed. */
@@ -34,18 +36,58 @@ final class StagedRestore {
 
     private final Map<DownloadBatch, Long> neededBytes = new HashMap<>();
 
-    StagedRestore(ProjectHost host, RecipeDownloads downloads, ProjectJournal.Builder journal) {
+    StagedRestore(ProjectHost host, ProjectJournal.Builder journal) {
         this.host = host;
-        this.downloads = downloads;
+
         this.journal = journal;
         this.recipe = journal.getOrder().getRecipe();
     }
 
+    /**
+     * Takes the copies of a restore point. Those that can be renamed into place need neither time nor space, and are
+     * not touched before the installation.
+     */
+    void take(RestoreChanges changes) throws IOException, InterruptedException {
+        Map<DownloadBatch, Map<Path, Path>> copies = new LinkedHashMap<>();
+        for (Map.Entry<ProjectRecipe.Data, RestoreChanges.Target> data : changes.data.entrySet()) {
+            Path copy = Path.of(data.getKey().getPath());
+            String source = data.getValue().source();
+            if (!Files.exists(copy) || !copy.toRealPath().equals(copy)) {
+                throw new IOException("its copy of " + source + " is missing; mount the disk that has " + copy);
+            }
+            if (disk(copy).equals(disk(workDirectory(source)))) {
+                stage(copy.resolveSibling(".").normalize(), data.getValue(), copy);
+            } else {
+                DownloadBatch batch = batchFor(source, data.getKey().getBytes());
+                Path place = batch.newPlace();
+                copies.computeIfAbsent(batch, _ -> new LinkedHashMap<>()).put(copy, place);
+                stage(batch.directory(), data.getValue(), place);
+            }
+        }
+        for (Map.Entry<DownloadBatch, Map<Path, Path>> batch : copies.entrySet()) {
+            requireSpace(batch.getKey());
+            Path mirrored = Files.createDirectories(batch.getKey().newPlace());
+            try (TreeMirror mirror = TreeMirror.of(
+                    batch.getValue().keySet().stream()
+                            .map(copy -> PartialTree.of(copy, List.of()))
+                            .toList(),
+                    mirrored)) {
+                mirror.copyChanges(true, _ -> {});
+            }
+            int index = 0;
+            for (Path place : batch.getValue().values()) {
+                Files.move(mirrored.resolve(Integer.toString(index++)), place);
+            }
+            DiskSync.fileSystem(mirrored);
+        }
+    }
+
     /** Returns a note if it has put settings of the host into a folder. */
-    Optional<String> download(RestoreChanges changes) throws IOException, InterruptedException {
+    Optional<String> download(RestoreChanges changes, RecipeDownloads downloads)
+            throws IOException, InterruptedException {
         for (Map.Entry<ProjectRecipe.Data, RestoreChanges.Target> data : changes.data.entrySet()) {
             DownloadBatch batch = batchFor(data.getValue().source(), downloads.bytes(data.getKey()));
-            stage(batch, data.getValue(), batch.add(data.getKey()));
+            stage(batch.directory(), data.getValue(), batch.add(data.getKey()));
         }
         Map<Path, Path> entries = new LinkedHashMap<>();
         Map<Path, Path> roots = new HashMap<>();
@@ -57,12 +99,15 @@ final class StagedRestore {
                 Path place = batch.newPlace();
                 entries.put(place, Path.of(files.getKey().getPath()).relativize(Path.of(entry.source())));
                 roots.put(place, root);
-                stage(batch, entry, place).setEntry(true);
+                stage(batch.directory(), entry, place).setEntry(true);
             }
         }
         for (ProjectRecipe.Sealed layer : changes.layers) {
             DownloadBatch batch = inDataRoot(layer.getBytes());
-            stage(batch, new RestoreChanges.Target("", Set.of(), false), batch.add(layer, recipe.getSealedKey()))
+            stage(
+                            batch.directory(),
+                            new RestoreChanges.Target("", Set.of(), false),
+                            batch.add(layer, recipe.getSealedKey()))
                     .setContainerId(layer.getContainerId());
         }
         Map<Path, Path> settings = new LinkedHashMap<>();
@@ -75,7 +120,7 @@ final class StagedRestore {
         }
         for (DownloadBatch batch : batches.values()) {
             requireSpace(batch);
-            batch.run();
+            batch.run(downloads.restic());
         }
         for (Map.Entry<Path, Path> entry : entries.entrySet()) {
             Path found = DownloadBatch.inside(Objects.requireNonNull(roots.get(entry.getKey())), entry.getValue());
@@ -91,24 +136,34 @@ final class StagedRestore {
         return note;
     }
 
-    private ProjectJournal.Staged.Builder stage(DownloadBatch batch, RestoreChanges.Target target, Path tree) {
+    private ProjectJournal.Staged.Builder stage(Path directory, RestoreChanges.Target target, Path tree) {
         return journal.addStagedBuilder()
                 .setSource(target.source())
                 .addAllHoles(target.holes())
-                .setDirectory(batch.directory().toString())
+                .setDirectory(directory.toString())
                 .setTree(tree.toString());
+    }
+
+    private static String disk(Path path) throws IOException {
+        return HostMounts.containing(path).target() + " " + Files.getAttribute(path, "unix:dev");
+    }
+
+    private Path workDirectory(String source) throws IOException {
+        if (!source.startsWith("/")) {
+            return host.engine().volumes().staging().scratch().toRealPath();
+        }
+        BoundPath path = BoundPath.ofMissing(source);
+        PathSwap.createParents(path.real());
+        return path.workDirectory();
     }
 
     private DownloadBatch batchFor(String source, long bytes) throws IOException {
         if (!source.startsWith("/")) {
             return inDataRoot(bytes);
         }
-        BoundPath path = BoundPath.ofMissing(source);
-        PathSwap.createParents(path.real());
+        Path beside = workDirectory(source);
         return batchIn(
-                path.workDirectory(),
-                () -> path.workDirectory().resolve(".skep-restore-" + HostPathStaging.fileName(recipe.getName())),
-                bytes);
+                beside, () -> beside.resolve(".skep-restore-" + HostPathStaging.fileName(recipe.getName())), bytes);
     }
 
     private DownloadBatch inDataRoot(long bytes) throws IOException {
@@ -124,7 +179,7 @@ final class StagedRestore {
     }
 
     private DownloadBatch batchIn(Path beside, Place place, long bytes) throws IOException {
-        String disk = HostMounts.containing(beside).target() + " " + Files.getAttribute(beside, "unix:dev");
+        String disk = disk(beside);
         DownloadBatch batch = batches.get(disk);
         if (batch == null) {
             Path directory = place.directory();
@@ -132,7 +187,7 @@ final class StagedRestore {
             host.journals().write(recipe.getName(), journal.build());
             AtomicFiles.deleteTree(directory);
             HostPathStaging.createPrivate(directory);
-            batch = downloads.batch(directory);
+            batch = new DownloadBatch(directory);
             batches.put(disk, batch);
         }
         neededBytes.merge(batch, bytes, Long::sum);
@@ -143,7 +198,7 @@ final class StagedRestore {
         long needed = neededBytes.getOrDefault(batch, 0L);
         long free = Files.getFileStore(batch.directory()).getUsableSpace();
         if (needed > free) {
-            throw new IOException("the backup needs " + ByteSizes.format(needed) + " in "
+            throw new IOException("the restore needs " + ByteSizes.format(needed) + " in "
                     + HostMounts.containing(batch.directory()).target() + ", and only " + ByteSizes.format(free)
                     + " are free; free some space");
         }

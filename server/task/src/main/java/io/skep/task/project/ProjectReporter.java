@@ -11,6 +11,7 @@ import io.skep.task.container.ContainerStates;
 import io.skep.task.container.TaskContainer;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.ReportedProjects;
+import io.skep.wire.ReportedUpdates;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -63,6 +65,7 @@ public final class ProjectReporter implements AutoCloseable {
     private final Thread thread = Thread.ofVirtual().name("projects").unstarted(this::run);
     private volatile Runnable listener = () -> {};
     private volatile String nodeId = "";
+    private volatile Function<String, ReportedUpdates> updates = _ -> ReportedUpdates.getDefaultInstance();
     private volatile @Nullable ReportedProjects report;
     private volatile List<String> running = List.of();
 
@@ -93,6 +96,12 @@ public final class ProjectReporter implements AutoCloseable {
         if (thread.getState() == Thread.State.NEW) {
             thread.start();
         }
+    }
+
+    /** Sets the source of the projects' updates, and returns what to call when those have changed. */
+    public Runnable setUpdates(Function<String, ReportedUpdates> byProject) {
+        updates = byProject;
+        return changes::release;
     }
 
     public void setNodeId(String id) {
@@ -144,7 +153,7 @@ public final class ProjectReporter implements AutoCloseable {
         Map<String, String> drivers = new HashMap<>();
         networks.get().all().forEach(network -> drivers.put(network.getName(), network.getDriver()));
         Instant now = clock.instant();
-        ProjectScan scan = new ProjectScan(all, drivers, crashes, record -> labels(all, record), now);
+        ProjectScan scan = new ProjectScan(all, drivers, crashes, record -> labels(all, record), updates, now);
         ReportedProjects found = scan.run(nodeId);
         labelsById.keySet().retainAll(all.all().stream().map(Container::id).collect(Collectors.toSet()));
         networks.get().cluster().setStandaloneAddresses(scan.addresses());

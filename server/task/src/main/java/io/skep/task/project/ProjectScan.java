@@ -16,6 +16,7 @@ import io.skep.wire.ProjectContainer;
 import io.skep.wire.ProjectContainer.State;
 import io.skep.wire.ReportedProject;
 import io.skep.wire.ReportedProjects;
+import io.skep.wire.ReportedUpdates;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Collections;
@@ -39,6 +40,7 @@ final class ProjectScan {
     private final Map<String, String> drivers;
     private final CrashHistory crashes;
     private final Function<ContainerRecord, Map<String, String>> labels;
+    private final Function<String, ReportedUpdates> updates;
     private final Instant now;
     private Instant validUntil = Instant.MAX;
 
@@ -48,7 +50,9 @@ final class ProjectScan {
             Map<String, String> drivers,
             CrashHistory crashes,
             Function<ContainerRecord, Map<String, String>> labels,
+            Function<String, ReportedUpdates> updates,
             Instant now) {
+        this.updates = updates;
         this.containers = containers;
         this.drivers = drivers;
         this.crashes = crashes;
@@ -104,6 +108,10 @@ final class ProjectScan {
                 Comparator.comparing(member -> Times.of(member.record().getCreated())));
         ReportedProject.Builder described =
                 ReportedProject.newBuilder().setName(project.name()).setStandalone(project.standalone());
+        ReportedUpdates known = updates.apply(project.name());
+        if (!known.equals(ReportedUpdates.getDefaultInstance())) {
+            described.setUpdates(known);
+        }
         if (!project.standalone()) {
             described.setDirectory(newest.label(ProjectMember.DIRECTORY));
             Stream.of(newest.label(ProjectMember.FILES).split(",", -1))

@@ -173,6 +173,17 @@ class FormsTest {
         browser.awaitText("Set in cluster.yaml");
         audit.check("backup-results");
 
+        browser.press("Add a repository");
+        browser.fill("Name", "offsite");
+        browser.fill(
+                "Repository", manager.directory().resolve("second-repository").toString());
+        browser.fill("Password", "other words");
+        browser.fill("Repeat the password", "other words");
+        confirm(browser, "Save");
+        browser.awaitText("offsite", "second-repository");
+        audit.check("backup-repositories");
+        assertThat(manager.skep("backup", "run", "--name=offsite").expect()).contains("state: snapshot");
+
         browser.press("Turn off");
         browser.press("Turn off");
         browser.awaitText("Nothing is backed up yet");

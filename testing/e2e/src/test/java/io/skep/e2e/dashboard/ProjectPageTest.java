@@ -73,6 +73,26 @@ class ProjectPageTest {
             browser.awaitText("clock.home");
             audit.check("project-names");
 
+            worker.docker("commit", "--change=LABEL org.opencontainers.image.version=2", "clock", "bb:2")
+                    .expect();
+            worker.docker("rm", "--force", "clock").expect();
+            worker.docker("run", "--detach", "--name=clock", "--restart=always", "bb:2", "false")
+                    .expect();
+            browser.press("Overview");
+            browser.awaitText("its last update changed");
+            browser.press("How to fix");
+            browser.awaitText("Roll back");
+            audit.check("project-updated");
+            browser.press("History");
+            browser.awaitText("Timeline", "bb:2 (2, ");
+            audit.check("project-timeline");
+            browser.press("Roll back");
+            browser.awaitCommand("skep app rollback");
+            browser.awaitTextIn("dialog", "bb:1", "bb:2 (2, ");
+            audit.check("project-rollback");
+            confirmInDialog(browser, "Roll back");
+            assertThat(worker.docker("ps", "--format={{.Image}}").expect()).isEqualTo("bb:1");
+
             confirm(browser, "Stop", "skep app stop");
             browser.awaitTextIn(".page-header", "stopped");
             assertThat(worker.docker("ps", "--quiet").expect()).isEmpty();
@@ -86,6 +106,10 @@ class ProjectPageTest {
     private static void confirm(Browser browser, String button, String command) {
         browser.press(button);
         browser.awaitCommand(command);
+        confirmInDialog(browser, button);
+    }
+
+    private static void confirmInDialog(Browser browser, String button) {
         browser.press(button);
         browser.press("Close");
         Await.untilEquals("the dialog closes", Shell.COMMAND_TIMEOUT, "", () -> browser.text("dialog"));

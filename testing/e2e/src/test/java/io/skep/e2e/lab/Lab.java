@@ -175,6 +175,8 @@ public final class Lab implements AutoCloseable {
                 Map.entry("HOSTS_STATE", state.toString()),
                 Map.entry("HOSTS_PREFIX", prefix),
                 Map.entry("HOSTS_NET", net),
+                // A backup schedule follows its manager's time zone.
+                Map.entry("TZ", "UTC"),
                 LeakReports.DETECTION);
     }
 

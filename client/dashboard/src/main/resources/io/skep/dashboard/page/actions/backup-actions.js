@@ -32,12 +32,15 @@ export const retentionText = ({ KeepLast, KeepDaily, KeepWeekly, KeepMonthly }) 
  */
 function repositoryFields(location) {
   const isS3 = (/** @type {Values} */ { Location }) => Location.startsWith('s3:');
+  const isRest = (/** @type {Values} */ { Location }) => Location.startsWith('rest:');
   const isSftp = (/** @type {Values} */ { Location }) => Location.startsWith('sftp:');
   return [
-    { name: 'Location', label: 'Repository', value: location, help: 'A directory that all nodes share, sftp:USER@HOST:PATH, or s3:https://HOST/BUCKET.' },
+    { name: 'Location', label: 'Repository', value: location, help: 'A directory that all nodes share, sftp:USER@HOST:PATH, s3:https://HOST/BUCKET, or rest:https://HOST/PATH.' },
     { name: 'S3AccessKeyID', label: 'Access key ID', value: '', when: isS3 },
     { name: 'S3SecretAccessKey', label: 'Secret access key', value: '', kind: 'password', when: isS3 },
     { name: 'S3Region', label: 'Region', value: '', help: 'If the provider needs one.', when: isS3 },
+    { name: 'RestUsername', label: 'User name on the server', value: '', when: isRest },
+    { name: 'RestPassword', label: 'Password on the server', value: '', kind: 'password', when: isRest },
     { name: 'SSHPrivateKey', label: 'SSH private key', value: '', kind: 'textarea', help: "Without a passphrase. Empty uses root's on each node.", when: isSftp },
     { name: 'SSHKnownHosts', label: 'Host keys', value: '', kind: 'textarea', help: "The server's lines from known_hosts. Empty uses root's on each node.", when: isSftp },
     { name: 'Password', label: 'Password', value: '', kind: 'password', help: 'It encrypts the backups.' },
@@ -46,18 +49,19 @@ function repositoryFields(location) {
 }
 
 /**
- * @param {string} current the repository; empty if there is none
+ * @param {string} current the repository that it replaces; empty for a new one
+ * @param {string[]} [taken] the names of the others, if it adds one to them
  * @returns {Action}
  */
-function repositoryForm(current) {
-  const fields = repositoryFields(current);
+function repositoryForm(current, taken) {
+  const fields = [...taken ? [{ name: 'Name', label: 'Name', value: '', help: 'Such as offsite.' }] : [], ...repositoryFields(current)];
   return {
-    label: current ? 'Change repository' : 'Set up backups',
+    label: (taken && 'Add a repository') || (current ? 'Change repository' : 'Set up backups'),
     subject: current ? 'for backups' : 'for the cluster',
     confirmLabel: 'Save',
     permission: ADMIN_ONLY,
     fields,
-    validate: ({ Location, Password, repeated }) =>
+    validate: ({ Name, Location, Password, repeated }) => (taken && (!Name || taken.includes(Name)) && 'Enter a new name.') ||
       (!Location && 'Enter a repository.') || (!Password && 'Enter its password.') || (Password !== repeated && 'Enter the same password twice.'),
     preview: ({ Location }) => [
       h('p', {}, 'Backs up all apps, their hosts and the cluster state to ', code(Location), '. A missing repository is created.'),
@@ -66,13 +70,16 @@ function repositoryForm(current) {
       sectionNotice('backup'),
     ],
     command: (values) => {
-      const { Location, S3AccessKeyID, SSHPrivateKey, SSHKnownHosts } = shownValues(fields, values);
-      return skepCommand(['backup', 'configure'],
-        { repository: Location, 's3-credentials-file': S3AccessKeyID && 'FILE', 'ssh-key': SSHPrivateKey && 'FILE', 'ssh-known-hosts': SSHKnownHosts && 'FILE' });
+      const { Name, Location, S3AccessKeyID, RestUsername, SSHPrivateKey, SSHKnownHosts } = shownValues(fields, values);
+      return skepCommand(['backup', 'configure'], {
+        name: Name, repository: Location, 's3-credentials-file': S3AccessKeyID && 'FILE', 'rest-credentials-file': RestUsername && 'FILE',
+        'ssh-key': SSHPrivateKey && 'FILE', 'ssh-known-hosts': SSHKnownHosts && 'FILE',
+      });
     },
     run: async (values, report) => {
-      const { Location, Password, S3AccessKeyID, S3SecretAccessKey, S3Region, SSHPrivateKey, SSHKnownHosts } = shownValues(fields, values);
-      const status = await post('skep/backup', { Repository: { Location, Password, S3AccessKeyID, S3SecretAccessKey, S3Region, SSHPrivateKey, SSHKnownHosts } });
+      const { Name, Location, Password, S3AccessKeyID, S3SecretAccessKey, S3Region, RestUsername, RestPassword, SSHPrivateKey, SSHKnownHosts } = shownValues(fields, values);
+      const Repository = { Location, Password, S3AccessKeyID, S3SecretAccessKey, S3Region, RestUsername, RestPassword, SSHPrivateKey, SSHKnownHosts };
+      const status = await post('skep/backup', { Repository }, Name ? { repository: Name } : {});
       report(status.Created ? 'Created a new, empty repository.' : 'Opened the existing repository.');
       report(`${scheduleText(status.IntervalSeconds)}; keeps ${retentionText(status)}.`);
       status.Warnings.forEach((Message) => report({ Type: 'Warning', Message }));
@@ -90,7 +97,7 @@ function scheduleForm(status) {
   const intervals = [...new Set([...INTERVALS_SECONDS, IntervalSeconds])].map((seconds) => ({ value: String(seconds), label: scheduleText(seconds) }));
   const fields = [
     { name: 'every', label: 'Schedule', value: String(IntervalSeconds), options: () => intervals },
-    { name: 'start', label: 'Start time in UTC', value: new Date(1000 * OffsetSeconds).toISOString().slice(11, 16) },
+    { name: 'start', label: `Start time in ${status.TimeZone ?? 'UTC'}`, value: new Date(1000 * OffsetSeconds).toISOString().slice(11, 16) },
     ...RETENTION.map(([name, label]) => numberField(name, label, status[name] ?? 0)),
   ];
   const retention = (/** @type {Values} */ values) => Object.fromEntries(RETENTION.map(([name]) => [name, Number(values[name])]));
@@ -116,6 +123,21 @@ function scheduleForm(status) {
     },
   };
 }
+
+/**
+ * @param {string} name
+ * @param {string} location
+ * @returns {Action}
+ */
+export const removeRepository = (name, location) => ({
+  label: 'Remove',
+  subject: `repository ${name}`,
+  permission: ADMIN_ONLY,
+  destructive: true,
+  preview: () => h('p', {}, 'Makes no more backups to ', code(location), ', and forgets its settings and its password. The backups there stay.'),
+  command: () => skepCommand(['backup', 'configure', '--disable'], { name }),
+  run: () => post('skep/backup', { Disable: true }, { repository: name }).then(() => `Removed repository ${name}.`),
+});
 
 /**
  * @param {string} location
@@ -148,5 +170,9 @@ const excludePath = () => commandAction({
 });
 
 /** @param {Api.BackupStatus} status */
-export const backupActions = (status) =>
-  (status.Location ? [backUp('everything', []), excludePath(), scheduleForm(status), repositoryForm(status.Location), turnOff(status.Location)] : [repositoryForm('')]);
+export const backupActions = (status) => (status.Location
+  ? [
+    backUp('everything', []), excludePath(), scheduleForm(status), repositoryForm(status.Location),
+    repositoryForm('', (status.Repositories ?? []).map(({ Name }) => Name)), turnOff((status.Repositories ?? []).map(({ Location }) => Location).join(' and ') || status.Location),
+  ]
+  : [repositoryForm('')]);

@@ -42,6 +42,7 @@ function channelFields(channel) {
     { name: 'from', label: 'Sender', value: '', when: isMail },
     { name: 'to', label: 'Recipients', value: channel?.To.join(',') ?? '', help: 'Separated by commas.', when: isMail },
     { ...numberField('delay', 'Delay in seconds', channel?.DelaySeconds ?? 120), help: 'Shorter problems are not sent.', when: ({ type }) => type !== 'heartbeat' },
+    { name: 'backups', label: 'Only while the backups are current', value: channel?.Backups ? 'on' : '', kind: 'checkbox', when: ({ type }) => type === 'heartbeat' },
     { name: 'more', label: 'More settings', value: '', kind: 'checkbox' },
     { name: 'username', label: 'User name', value: '', when: hasLogin },
     { name: 'password', label: 'Password', value: '', kind: 'password', when: hasLogin },
@@ -71,16 +72,16 @@ export function channelForm(others, channel) {
       entryNotice('notifications', name),
     ],
     command: (values) => {
-      const { type, token, username, password, from, to, ca, delay } = shownValues(fields, values);
-      return skepCommand(['notify', 'add', values.name, type, ...commaSeparated(to).flatMap((each) => ['--to', each])], {
+      const { type, token, username, password, from, to, ca, delay, backups } = shownValues(fields, values);
+      return skepCommand(['notify', 'add', values.name, type, ...commaSeparated(to).flatMap((each) => ['--to', each]), ...backups ? ['--backups'] : []], {
         'url-file': 'FILE', 'token-file': token && 'FILE', username, 'password-file': password && 'FILE', from, 'ca-cert': ca && 'FILE', delay: delay && `${delay}s`,
       });
     },
     run: async (values) => {
-      const { type, url, token, username, password, from, to, ca, delay } = shownValues(fields, values);
+      const { type, url, token, username, password, from, to, ca, delay, backups } = shownValues(fields, values);
       await put(`skep/notifications/${encodeURIComponent(values.name)}`, {
         Type: type, URL: url, Token: token, Username: username, Password: password, From: from, To: commaSeparated(to), CACert: ca,
-        DelaySeconds: delay ? Number(delay) : undefined,
+        DelaySeconds: delay ? Number(delay) : undefined, Backups: Boolean(backups),
       });
       await sendTest(values.name).catch((error) => {
         throw new Error(`The channel is saved, but its test failed: ${errorMessage(error)}`);

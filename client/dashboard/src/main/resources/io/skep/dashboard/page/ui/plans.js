@@ -51,15 +51,38 @@ function imageUpdate({ Service, Outcome, From, To, Reason }) {
   return [paragraph(h('b', {}, Service), Outcome === 'current' ? ' is up to date.' : ` skips ${shortImage(To)}.`), Reason && messageText(Reason)];
 }
 
+/**
+ * Shortens the ID in `NAME (VERSION, ID)`. That stays, because two images may have the same name and version.
+ * @param {string} image
+ */
+const imageVersion = (image) => image.replace(/(\w{7})\w*\)$/, 'build $1)');
+
 /** @param {Command.Plans['AppRestore']} plan */
 const appRestore = ({ Restore: { App, Node, Time, Images, Data, Outcome } }) => [
-  paragraph(`Returns ${App}${Node ? ` on ${Node}` : ''} to its backup of ${moment(Time)}, with its settings, and restarts it.`),
+  paragraph(Images.length > 0
+    ? `Returns ${App}${Node ? ` on ${Node}` : ''} to its backup of ${moment(Time)}, with its settings, and restarts it.`
+    : `Restores this from the backup of ${moment(Time)}:`),
   properties([
     ['Data', [...new Set(Data.map((source) => dataName(source).name))].map((name) => h('div', {}, name))],
-    ['Images', Images.map((image) => h('div', {}, shortImage(image).replace(/@\w+$/, '')))],
   ]),
+  Images.length > 0 && properties([['Images', Images.map((image) => h('div', {}, imageVersion(shortImage(image).replace(/@\w+$/, ''))))]]),
   Outcome.Existing.length > 0 && paragraph('The present data and files are kept as old data, until you delete them.'),
 ];
+
+/** @param {Command.Plans['ProjectRollback']} plan */
+function projectRollback({ Rollback: { App, Time, Changes, Data, Left, Remarks, Outcome } }) {
+  if (!Time) {
+    return Changes.length > 0 ? bullets(Changes.map(({ Service, To }) => `${Service} may have ${imageVersion(To)} again, with its next update.`)) : paragraph(`${App} has no rejected image.`);
+  }
+  return [
+    paragraph(`${Changes.length > 0 ? `Restarts ${App} as it was` : 'Restores this as it was'} just before the update of ${moment(Time)}.`),
+    bullets(Changes.map(({ Service, From, To }) => `${Service}: back from ${imageVersion(To)} to ${imageVersion(From)}`)),
+    properties(/** @type {[string, string[]][]} */ ([['Replaces', [...new Set([...Data.filter((source) => !Outcome.Existing.some((item) => item.endsWith(source))), ...Outcome.Existing])]], ['Does not go back', Left]])
+      .filter(([, items]) => items.length > 0).map(([title, items]) => [title, items.map((item) => h('div', {}, breakable(item)))])),
+    paragraph('The present data and files are kept as old data, until you delete them.'),
+    [...Remarks, ...Outcome.Notes ?? []].map((note) => messageText(note)),
+  ];
+}
 
 /** @param {Command.Plans['VolumeRemoval']} plan */
 const volumeRemoval = ({ Volumes, Kept }) => [
@@ -102,6 +125,8 @@ const VIEWS = {
     KeepsOldData && paragraph('The present data is kept as old data, until you delete it.'),
   ],
   AppRestore: appRestore,
+  ProjectRollback: projectRollback,
+  Forget: ({ App: { Deleted, Kept } }) => [paragraph('Deletes for good:'), bullets(Deleted), Kept.length > 0 && [paragraph('This stays:'), bullets(Kept)]],
   Protection: protectionPlan,
   Failover: ({ App, Moves }) => (Moves.length === 0 ? paragraph(`${appName(App)} has already failed over. Fail back to take it home.`) : [
     [...new Set(Moves.map(({ From, To }) => `${To} takes over from ${From}, and starts ${appName(App)} on its copy.`))].map((text) => paragraph(text)),

@@ -17,13 +17,13 @@ const appPart = ([app, ...services]) => (services.length > 0 ? `${services.join(
 const LABELS = {
   'service rollback': 'Roll back', 'stack rollback': 'Roll back', 'stack rm': 'Remove', 'node rm': 'Remove', 'volume rm': 'Delete',
   'app policy': 'Change the policy of', 'app name': 'Use the labels of', 'update run': 'Update', 'update ls': 'Check for newer images',
-  'app failover': 'Fail over', 'app failback': 'Fail back',
+  'app rollback': 'Roll back', 'app failover': 'Fail over', 'app failback': 'Fail back',
   'backup run': 'Back up', 'backup check': 'Check the backups', 'backup drill': 'Try the backup of', 'backup cancel': 'Cancel the backup',
   'backup accept': 'Accept the backup of', 'volume policy': 'Set the volume policy', 'swarm ca': 'Rotate the CA', 'proxy up': 'Set up the proxy',
 };
 
 /** @type {Record<string, string>} by the option that changes what a command does */
-const OPTION_LABELS = { '--off': 'Unprotect', '--undo': 'Unprotect', '--abandon': 'Abandon the update of', '--forget-kept': 'Forget the old data of' };
+const OPTION_LABELS = { '--allow': 'Allow the images of', '--off': 'Unprotect', '--undo': 'Unprotect', '--abandon': 'Abandon the update of', '--forget-kept': 'Forget the old data of' };
 
 /** @type {Wording} */
 function replication(volumes, options) {

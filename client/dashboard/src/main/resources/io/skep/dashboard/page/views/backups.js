@@ -1,6 +1,6 @@
 // What each app would lose with its machine, the backup settings, and the latest result of each step.
 
-import { backupActions, decideOn, retentionText, scheduleText } from '../actions/backup-actions.js';
+import { backupActions, decideOn, removeRepository, retentionText, scheduleText } from '../actions/backup-actions.js';
 import { noticeLines } from '../actions/forms.js';
 import { h } from '../lib/dom.js';
 import { capitalize, formatBytes } from '../lib/format.js';
@@ -63,15 +63,29 @@ const appTables = (apps) => [
   })),
 ];
 
+/** @param {NonNullable<Api.BackupStatus['Repositories']>} repositories */
+const repositoryTable = (repositories) => repositories.length > 1 && card('Repositories', table({
+  label: 'Repositories',
+  rows: repositories,
+  key: ({ Name }) => Name,
+  whenEmpty: '',
+  columns: [
+    { title: 'Repository', cell: ({ Name, Location, AppendOnly }) => [Name, h('small', {}, code(Location), AppendOnly && ', append-only')] },
+    { title: 'Last backup', cell: ({ LastBackup, Problem }) => [relativeTime(LastBackup) ?? quiet('never'), Problem && h('small', {}, capitalize(Problem))] },
+    { title: 'Actions', style: 'buttons', cell: ({ Name, Location }) => actionButtons([removeRepository(Name, Location)]) },
+  ],
+}));
+
 /** @param {Api.BackupStatus} status */
 const details = (status) => [
   noticeLines('warning', status.Warnings),
+  repositoryTable(status.Repositories ?? []),
   appTables(status.Apps ?? []),
   card('Settings', properties([
     ['Repository', [code(status.Location), declaredMark('backup', 'repository')]],
     ['Schedule', [scheduleText(status.IntervalSeconds), declaredMark('backup', 'every', 'start')]],
     ['Next run', relativeTime(status.NextRun)],
-    ['Retention', [capitalize(retentionText(status)), declaredMark('backup', 'keep-last', 'keep-daily', 'keep-weekly', 'keep-monthly')]],
+    ['Retention', [capitalize(retentionText(status)), status.AppendOnly && h('small', {}, 'The repository is append-only, so its server has to remove old backups. ', code('skep backup status'), ' says how.'), declaredMark('backup', 'keep-last', 'keep-daily', 'keep-weekly', 'keep-monthly')]],
   ])),
   card('Latest results', table({
     label: 'Backup steps',

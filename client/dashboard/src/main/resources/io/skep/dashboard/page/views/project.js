@@ -12,6 +12,7 @@ import { protectedProject } from '../state/protection.js';
 import { proxyStatus } from '../state/proxy.js';
 import { stateStatus } from '../state/states.js';
 import { actionBar, actionButtons } from '../ui/action-dialog.js';
+import { timelineCard } from '../ui/app-timeline.js';
 import { availabilityCard } from '../ui/availability.js';
 import { badge, card, code, codeLines, empty, link, notFound, pageHeader, properties, relativeTime, tabs, whenLoaded } from '../ui/components.js';
 import { diagnosis } from '../ui/diagnosis.js';
@@ -130,6 +131,7 @@ const TABS = [
   { name: 'shell', label: 'Shell', show: shellTab },
   { name: 'usage', label: 'Usage', show: usageTab },
   { name: 'data', label: 'Data', show: projectDataTab },
+  { name: 'history', label: 'History', show: (project) => timelineCard(project.Reference) },
   { name: 'names', label: 'Names', show: namesTab },
 ];
 

@@ -2,11 +2,12 @@ package io.skep.control.data.backup;
 
 import io.skep.control.data.activity.SupervisedOperation;
 import io.skep.control.data.activity.SupervisedStep;
-import io.skep.control.model.Lookups;
+import io.skep.control.data.volume.BackupRepositories;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.BackupSettings;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
@@ -39,8 +40,9 @@ public record SupervisedJob(VolumeRecord volume) implements SupervisedOperation 
     private Duration downtimeLimit(ClusterState state) {
         return volume.getJob().getRestore()
                 ? RESTORE_DOWNTIME_LIMIT
-                : Duration.ofSeconds(
-                        Lookups.requireCluster(state).getBackups().getSettings().getDowntimeLimitSeconds());
+                : Duration.ofSeconds(BackupRepositories.settings(state, volume.getJob())
+                        .map(BackupSettings::getDowntimeLimitSeconds)
+                        .orElse(0));
     }
 
     @Override

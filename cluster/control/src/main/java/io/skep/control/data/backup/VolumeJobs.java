@@ -1,5 +1,6 @@
 package io.skep.control.data.backup;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.data.DataUsers;
@@ -11,6 +12,7 @@ import io.skep.control.data.activity.Holds;
 import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.volume.BackupLabels;
 import io.skep.control.data.volume.BackupRecords;
+import io.skep.control.data.volume.BackupRepositories;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.data.volume.VolumeRecords;
@@ -80,14 +82,20 @@ public final class VolumeJobs {
                     Code.NOT_FOUND,
                     "volume " + name + " is not pinned, so it cannot be backed up; see \"skep volume ls\"");
         }
-        if (BackupRecords.isBackingUp(volume)) {
+        if (BackupRepositories.isBusyElsewhere(state, volume)) {
+            throw new CommandException(
+                    Code.ALREADY_EXISTS,
+                    ErrorCode.BUSY,
+                    "volume " + name + " is being backed up to repository " + BackupRepositories.of(volume.getJob()));
+        } else if (BackupRecords.isBackingUp(volume)) {
             return volume.getJob().getId();
         }
         new Activities(state).require(backupRequest(state, name));
         if (volume.getData() == VolumeRecord.Data.NEW && !volume.getAmbiguous()) {
             throw new CommandException(Code.FAILED_PRECONDITION, "volume " + name + " has no data yet");
         }
-        VolumeRecord started = start(volume, new BackupLabels(state).newJob(volume), id, volume.getNodeId(), now);
+        VolumeRecord started =
+                start(state, volume, new BackupLabels(state).newJob(volume), id, volume.getNodeId(), now);
         String obstacle = volume.getNodeId().isEmpty() && volume.getAmbiguous()
                 ? "several nodes have a copy; choose one with \"skep volume adopt\""
                 : obstacle(state, started);
@@ -116,6 +124,7 @@ public final class VolumeJobs {
         new Activities(state).require(Activity.of(ActivityKind.RESTORE, volume.getName()));
         volume = keepCopy(volume, node);
         VolumeRecord started = start(
+                state,
                 volume,
                 VolumeJob.newBuilder().setRestore(true).setSnapshot(request.getSnapshot()),
                 id,
@@ -151,9 +160,11 @@ public final class VolumeJobs {
     }
 
     private static VolumeRecord start(
-            VolumeRecord volume, VolumeJob.Builder job, String id, String nodeId, Instant now) {
+            ClusterState state, VolumeRecord volume, VolumeJob.Builder job, String id, String nodeId, Instant now) {
         return volume.toBuilder()
                 .setJob(job.setId(id)
+                        .setRepository(
+                                Lookups.requireCluster(state).getBackups().getName())
                         .setNodeId(nodeId)
                         .setGeneration(volume.getGeneration())
                         .setSince(ProtoTimes.timestamp(now)))
@@ -165,7 +176,7 @@ public final class VolumeJobs {
         VolumeJob job = volume.getJob();
         Node node = state.nodes().get(job.getNodeId());
         String loss = ActivitySupervisor.loss(state, List.of(job.getNodeId()));
-        if (!Lookups.requireCluster(state).getBackups().hasSettings()) {
+        if (BackupRepositories.settings(state, job).isEmpty()) {
             return "no backup repository is configured";
         } else if (node == null || loss != null) {
             return loss;
@@ -188,7 +199,8 @@ public final class VolumeJobs {
     /** Returns what the node of an active job has to do. */
     public static VolumeOperation operation(ClusterState state, VolumeRecord volume) {
         Cluster cluster = Lookups.requireCluster(state);
-        BackupSettings settings = cluster.getBackups().getSettings();
+        BackupSettings settings =
+                BackupRepositories.settings(state, volume.getJob()).orElse(BackupSettings.getDefaultInstance());
         return VolumeOperation.newBuilder()
                 .setId(volume.getJob().getId())
                 .setNodeId(volume.getJob().getNodeId())
@@ -262,8 +274,16 @@ public final class VolumeJobs {
             fail(transaction, now, volume, String.valueOf(obstacle(state, volume)));
             return;
         }
+        transaction.put(
+                Kind.VOLUME,
+                BackupRepositories.changeResults(
+                        state, volume, BackupRepositories.of(job), own -> succeeded(state, now, own, node, report)));
+    }
+
+    private static VolumeRecord succeeded(
+            ClusterState state, Instant now, VolumeRecord volume, Node node, VolumeReport report) {
         VolumeRecord.Builder next;
-        if (job.getRestore()) {
+        if (volume.getJob().getRestore()) {
             next = ended(
                     isInReplica(volume)
                             ? Replicas.nextGeneration(state, volume, node.getId())
@@ -283,18 +303,21 @@ public final class VolumeJobs {
                     .setGeneration(volume.getGeneration());
         }
         // After a restore, too, the repository has the volume's data.
-        transaction.put(
-                Kind.VOLUME,
-                BackupRecords.succeeded(state, next.clearBackupError().build(), report));
+        return BackupRecords.succeeded(state, next.clearBackupError().build(), report);
     }
 
     public static void fail(Transaction transaction, Instant now, VolumeRecord volume, String error) {
         VolumeRecord.Builder next = ended(volume, Phase.FAILED, now);
         next.getJobBuilder().setError(error);
-        if (!volume.getJob().getRestore()) {
-            next.setBackupError(error);
-        }
-        transaction.put(Kind.VOLUME, next.build());
+        transaction.put(
+                Kind.VOLUME,
+                volume.getJob().getRestore()
+                        ? next.build()
+                        : BackupRepositories.changeResults(
+                                transaction.state(),
+                                next.build(),
+                                BackupRepositories.of(volume.getJob()),
+                                own -> own.toBuilder().setBackupError(error).build()));
     }
 
     private static VolumeRecord.Builder ended(VolumeRecord volume, Phase phase, Instant now) {

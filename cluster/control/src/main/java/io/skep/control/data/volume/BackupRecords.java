@@ -8,7 +8,7 @@ import io.skep.store.ClusterState;
 import io.skep.wire.BackupOrigin;
 import io.skep.wire.BackupReview;
 import io.skep.wire.BackupVerdict;
-import io.skep.wire.Cluster;
+import io.skep.wire.ClusterBackups;
 import io.skep.wire.Node;
 import io.skep.wire.RejectedData;
 import io.skep.wire.Service;
@@ -134,6 +134,22 @@ public final class BackupRecords {
      * @param undone the deployment whose copy was put back
      */
     public static VolumeRecord rolledBack(ClusterState state, VolumeRecord volume, StackUpdate undone, Instant now) {
+        VolumeRecord next = volume;
+        List<ClusterBackups> repositories = BackupRepositories.all(state);
+        for (ClusterBackups each :
+                repositories.isEmpty() ? List.of(ClusterBackups.getDefaultInstance()) : repositories) {
+            boolean scheduled =
+                    each.getSettings().getIntervalSeconds() > 0 && new BackupLabels(state).isScheduled(volume);
+            next = BackupRepositories.changeResults(
+                    state,
+                    next,
+                    BackupRepositories.name(each),
+                    own -> scheduled ? due(rejected(own, undone), now) : rejected(own, undone));
+        }
+        return next;
+    }
+
+    private static VolumeRecord rejected(VolumeRecord volume, StackUpdate undone) {
         VolumeRecord.Builder next = volume.toBuilder();
         BackupReview.Builder review = next.getBackupReviewBuilder().clearRestoredSnapshot();
         review.addRejected(RejectedData.newBuilder()
@@ -143,14 +159,7 @@ public final class BackupRecords {
         if (review.getRejectedCount() > REJECTIONS_MAX) {
             review.removeRejected(0);
         }
-        return hasSchedule(state, volume) ? due(next.build(), now) : next.build();
-    }
-
-    private static boolean hasSchedule(ClusterState state, VolumeRecord volume) {
-        Cluster cluster = state.cluster();
-        return cluster != null
-                && cluster.getBackups().getSettings().getIntervalSeconds() > 0
-                && new BackupLabels(state).isScheduled(volume);
+        return next.build();
     }
 
     /** Asks for a backup as soon as the volume is free. */

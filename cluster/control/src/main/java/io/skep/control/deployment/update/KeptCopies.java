@@ -26,6 +26,9 @@ import java.util.stream.Stream;
  * that.
  */
 public final class KeptCopies {
+    /** In the name of a copy, between the stack and the number. */
+    public static final String BEFORE = ".before-";
+
     private static final Duration RETENTION = Duration.ofDays(7);
 
     private KeptCopies() {}
@@ -40,7 +43,7 @@ public final class KeptCopies {
 
     /** Returns the name of the copy from before a deployment, in the syntax of a volume's name. */
     public static String name(StackUpdate update) {
-        return update.getStack().replaceAll("[^a-zA-Z0-9_.-]", ".") + ".before-" + update.getNumber();
+        return update.getStack().replaceAll("[^a-zA-Z0-9_.-]", ".") + BEFORE + update.getNumber();
     }
 
     /** Returns the name of the volume with the data that an update's restore took from another. */

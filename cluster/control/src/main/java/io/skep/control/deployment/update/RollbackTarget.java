@@ -74,6 +74,9 @@ final class RollbackTarget {
                             + " never worked; to undo that too, run: " + history.undoCommand(broken, true)));
         }
         names.stream().map(target::get).filter(Objects::nonNull).forEach(this::requireNoOldName);
+        if (request.getRejectsImages()) {
+            RejectedServiceImages.note(update, undone, present, target);
+        }
         update.setUndoes(undone.getId())
                 .setReturnsTo(history.replacedBy(undone))
                 .addAllPrevious(target.values())

@@ -63,6 +63,7 @@ public final class StackUpdateCommands {
                         cancel(transaction, now, update, change.getCancel().getForce());
                     case DELETE_COPY -> KeptCopies.delete(transaction, change.getStack(), change.getDeleteCopy());
                     case PUT_SOURCE -> StackSources.replace(transaction, now, update, change.getPutSource());
+                    case ALLOW_IMAGES -> RejectedServiceImages.allow(transaction, change.getStack());
                     case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
                 });
     }
@@ -113,6 +114,7 @@ public final class StackUpdateCommands {
             }
             update.addServices(spec.getAnnotations().getName());
         }
+        RejectedServiceImages.apply(state, update);
         if (request.getCopyIfCheap() && !request.getPlain()) {
             throw invalid("a safe update always copies the data; set Plain, or omit CopyIfCheap");
         } else if (LiveCopies.isForRun(update)) {

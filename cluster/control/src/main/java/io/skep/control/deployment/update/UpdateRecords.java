@@ -108,6 +108,7 @@ public final class UpdateRecords {
             // It was undone only in part, so an operator's rollback still needs its previous specs.
             update.clearPrevious().addAllPrevious(stored.getPreviousList());
         }
+        RejectedServiceImages.record(transaction, update);
         KeptCopies.settle(transaction, update);
         announce(transaction, now, enter(transaction, now, update, outcome));
     }

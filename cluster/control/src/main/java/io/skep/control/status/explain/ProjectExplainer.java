@@ -43,7 +43,11 @@ public final class ProjectExplainer {
                             "it is down, so the following is its last report",
                             new Hint("see why", "skep why " + ShellWords.quote(node))));
         }
-        Stream.of(health.faults(), ProjectFindings.ofRoutes(state, project), proxy.findings())
+        Stream.of(
+                        health.faults(),
+                        ProjectFindings.ofRoutes(state, project),
+                        new ProjectUpdateFindings(project, now).list(),
+                        proxy.findings())
                 .flatMap(List::stream)
                 .filter(finding -> finding.subject().equals(FindingSubjects.of(project)))
                 .forEach(finding -> findings.add(project.name(), finding));

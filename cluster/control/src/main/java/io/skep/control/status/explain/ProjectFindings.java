@@ -49,6 +49,7 @@ public final class ProjectFindings {
         for (Project project : Project.of(node)) {
             findings.addAll(ProjectHealth.of(state, project, now).faults());
             findings.addAll(ofRoutes(state, project));
+            findings.addAll(new ProjectUpdateFindings(project, now).list());
         }
         int omitted = node.getDescription().getProjects().getOmitted();
         if (omitted != 0) {

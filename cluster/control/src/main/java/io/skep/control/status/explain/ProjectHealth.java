@@ -34,16 +34,18 @@ import java.util.TreeMap;
 public record ProjectHealth(Project project, List<Finding> faults) {
     public static ProjectHealth of(ClusterState state, Project project, Instant now) {
         List<Finding> faults = new ArrayList<>();
+        ProjectUpdateFindings updates = new ProjectUpdateFindings(project, now);
         for (ProjectService service : ProjectService.of(project)) {
             List<ProjectContainer> failing = service.containers().stream()
                     .filter(ProjectHealth::isFailing)
                     .toList();
             boolean works =
                     service.containers().stream().anyMatch(each -> Project.isUp(each) && !failing.contains(each));
-            failing.forEach(
-                    container -> faults.add(fault(project, container, works ? Severity.WARNING : Severity.CRITICAL)));
+            failing.forEach(container -> faults.add(updates.addTo(
+                    fault(project, container, works ? Severity.WARNING : Severity.CRITICAL),
+                    Times.of(container.getSince()))));
             if (failing.isEmpty()) {
-                probeFault(state, service, now).ifPresent(faults::add);
+                probeFault(state, service, now).ifPresent(fault -> faults.add(updates.addTo(fault, now)));
             }
         }
         faults.sort(Comparator.comparing(Finding::severity));

@@ -47,6 +47,10 @@ public final class Moments {
         this.directory = directory;
     }
 
+    public BackupPauses pauses() {
+        return pauses;
+    }
+
     /** Stops the writers for the mode {@code stop}. The caller starts them again. */
     public interface WriterStop {
         void run() throws IOException, InterruptedException;

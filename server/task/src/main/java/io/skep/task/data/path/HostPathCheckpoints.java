@@ -91,7 +91,12 @@ public final class HostPathCheckpoints {
     }
 
     public boolean isRestorable(VolumeClaim claim, String id) throws IOException {
-        return Files.exists(directory(claim, id).resolve(HostPathStaging.TREE));
+        return Files.exists(data(claim, id));
+    }
+
+    /** Returns the place of a checkpoint's data. */
+    public Path data(VolumeClaim claim, String id) throws IOException {
+        return directory(claim, id).resolve(HostPathStaging.TREE);
     }
 
     /** Makes a checkpoint of a staging directory, whose content is on disk. */

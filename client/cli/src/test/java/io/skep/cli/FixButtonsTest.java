@@ -31,7 +31,7 @@ class FixButtonsTest {
             Pattern.compile("(?s)/\\*.*?\\*/|//[^\n]*|\"(?:\\\\.|[^\"\\\\])*+\"|'\\\\?.'|\\w+|\\S");
 
     private static final Pattern ONLY_READS = Pattern.compile("skep (why|doctor|net check|node preview-loss"
-            + "|stack (following|history)|volume files|(\\w+ )*(logs|status|ls$)|.* --help).*");
+            + "|stack following|(stack|app) history|volume files|(\\w+ )*(logs|status|ls$)|.* --help).*");
 
     /** These need a host, a file or credentials. The last one would also reset the registry's other settings. */
     private static final Pattern NEEDS_TERMINAL = Pattern.compile(

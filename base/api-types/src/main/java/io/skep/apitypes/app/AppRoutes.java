@@ -2,6 +2,7 @@ package io.skep.apitypes.app;
 
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import io.skep.apitypes.backup.ForgottenApp;
 import io.skep.apitypes.proxy.NamePreview;
 import java.util.List;
 

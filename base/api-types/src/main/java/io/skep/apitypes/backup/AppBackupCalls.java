@@ -2,7 +2,6 @@ package io.skep.apitypes.backup;
 
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
-import io.skep.apitypes.app.ForgottenApp;
 import java.util.List;
 
 /** The managers' requests for the images and files that a backup of an app needs. */

@@ -2,7 +2,7 @@ package io.skep.cli.app;
 
 import io.skep.apitypes.app.AppRoutes;
 import io.skep.apitypes.app.AppSummary;
-import io.skep.apitypes.app.ForgottenApp;
+import io.skep.apitypes.backup.ForgottenApp;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.engine.DaemonClient;

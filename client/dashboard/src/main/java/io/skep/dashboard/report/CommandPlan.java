@@ -1,9 +1,9 @@
 package io.skep.dashboard.report;
 
 import io.skep.apitypes.app.AppRollback;
-import io.skep.apitypes.app.ForgottenApp;
 import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.BackupSnapshots;
+import io.skep.apitypes.backup.ForgottenApp;
 import io.skep.apitypes.balance.RebalanceForecast;
 import io.skep.apitypes.volume.ProtectionDetails;
 import io.skep.apitypes.volume.StackTakeover;

@@ -193,6 +193,7 @@ public final class BackupRun {
         uploads.saveSmall(dumpPatience.multipliedBy(PROJECT_PATIENCE_FACTOR));
         // These steps share one cluster state, so the saved state matches the saved images and files.
         runHere(kinds.stream().filter(kind -> !LAST.contains(kind)).toList());
+        int beforeLateVolumes = results.size();
         while (isUnfinished() && System.nanoTime() - start < limit.toNanos()) {
             if (automatic == null
                     && started.isEmpty()
@@ -214,8 +215,11 @@ public final class BackupRun {
                     limit.minusNanos(System.nanoTime() - start));
             startVolumes();
         }
-        if (uploads.saveRest()) {
-            // A recovery finds the apps through the state.
+        boolean hasLateVolumes = results.stream()
+                .skip(beforeLateVolumes)
+                .anyMatch(result -> result.error().isEmpty());
+        if (uploads.saveRest() || hasLateVolumes) {
+            // A recovery finds the apps through the state, and a restore takes the volumes from before it.
             runHere(kinds.stream().filter(ResticSnapshot.STATE::equals).toList());
         }
         runHere(kinds.stream().filter(LAST::contains).toList());
@@ -278,7 +282,7 @@ public final class BackupRun {
     private static boolean awaitsOtherRepository(ClusterState state, String name) {
         return BackupRepositories.areSeveral(state)
                 && Stream.concat(Stream.of(name), new AppVolumes(state).companions(name).stream())
-                        .anyMatch(each -> BackupRepositories.isBusyElsewhere(
+                        .anyMatch(each -> BackupRecords.isBusyElsewhere(
                                 state, state.volumes().get(each)));
     }
 

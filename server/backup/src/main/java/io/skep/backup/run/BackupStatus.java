@@ -9,6 +9,7 @@ import io.skep.common.Times;
 import io.skep.common.text.ShellWords;
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.volume.BackupLabels;
+import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.data.volume.BackupRepositories;
 import io.skep.control.model.DumpFailure;
 import io.skep.store.ClusterState;
@@ -215,7 +216,7 @@ public final class BackupStatus {
                 success,
                 volume.getBackupError(),
                 isOverdue(success != null ? success : Times.of(volume.getMeta().getCreatedAt()), 0),
-                VolumeJobs.isActive(volume) && !BackupRepositories.isBusyElsewhere(state, volume));
+                VolumeJobs.isActive(volume) && !BackupRecords.isBusyElsewhere(state, volume));
     }
 
     private Step step(NodeApp app) {

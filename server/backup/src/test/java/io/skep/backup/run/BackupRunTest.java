@@ -114,8 +114,9 @@ final class BackupRunTest {
         succeed("web-1");
         succeed("db-1");
         succeed("db-2");
-        expect("retention");
-        assertThat(results.get()).hasSize(5);
+        // A restore of the app takes the volumes' snapshots from before the state's.
+        expect("state", "retention");
+        assertThat(results.get()).hasSize(6);
     }
 
     @Test

@@ -2,8 +2,8 @@ package io.skep.operations.update;
 
 import com.google.common.collect.Iterables;
 import io.skep.apitypes.ApiException;
-import io.skep.apitypes.app.ForgottenApp;
 import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.apitypes.backup.ForgottenApp;
 import io.skep.common.container.ProjectMember;
 import io.skep.common.container.SavedApps;
 import io.skep.common.label.StackLabels;

@@ -1,7 +1,7 @@
 package io.skep.operations.update;
 
-import io.skep.apitypes.app.ForgottenApp;
 import io.skep.apitypes.backup.AppBackupCalls;
+import io.skep.apitypes.backup.ForgottenApp;
 import io.skep.common.EngineEvent;
 import io.skep.common.Times;
 import io.skep.common.container.ProjectMember;

@@ -210,7 +210,7 @@ class UpdateRollbackTest {
             assertThat(server.sh(
                             "skep app rollback shop ./uploads/%s --to 3 --yes; ls uploads".formatted(rows.getFirst())))
                     .endsWith(rows.getFirst() + "\nmigrated");
-            assertThat(server.sh("skep app rollback shop /data/PG_VERSION --yes"))
+            assertThat(server.sh("skep app rollback shop /data/postgres/PG_VERSION --yes"))
                     .contains("The old data is in volume shop_pg.replaced-");
             server.sh("skep app rollback shop --yes");
 

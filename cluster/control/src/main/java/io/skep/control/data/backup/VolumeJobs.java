@@ -82,7 +82,7 @@ public final class VolumeJobs {
                     Code.NOT_FOUND,
                     "volume " + name + " is not pinned, so it cannot be backed up; see \"skep volume ls\"");
         }
-        if (BackupRepositories.isBusyElsewhere(state, volume)) {
+        if (BackupRecords.isBusyElsewhere(state, volume)) {
             throw new CommandException(
                     Code.ALREADY_EXISTS,
                     ErrorCode.BUSY,

@@ -17,6 +17,7 @@ import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Keeps the {@link BackupReview} of a volume: verdicts on its backups, rejected data, and a backup that is due. */
 public final class BackupRecords {
@@ -173,5 +174,12 @@ public final class BackupRecords {
 
     public static boolean isBackingUp(VolumeRecord volume) {
         return RecordedActivities.hasJob(volume) && !volume.getJob().getRestore();
+    }
+
+    /** Returns whether a volume is being backed up to another repository than the first. */
+    public static boolean isBusyElsewhere(ClusterState state, @Nullable VolumeRecord volume) {
+        return volume != null
+                && isBackingUp(volume)
+                && !BackupRepositories.of(volume.getJob()).equals(BackupRepositories.first(state));
     }
 }

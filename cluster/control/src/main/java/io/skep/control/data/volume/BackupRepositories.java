@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster's backup repositories. The first has its settings and results directly in the cluster's object and the
@@ -74,13 +73,6 @@ public final class BackupRepositories {
                 .filter(each -> name(each).equals(of(job)))
                 .map(ClusterBackups::getSettings)
                 .findFirst();
-    }
-
-    /** Returns whether a volume is being backed up to another repository than the first. */
-    public static boolean isBusyElsewhere(ClusterState state, @Nullable VolumeRecord volume) {
-        return volume != null
-                && BackupRecords.isBackingUp(volume)
-                && !of(volume.getJob()).equals(first(state));
     }
 
     /** Returns the state with a repository as its first. One that does not exist has no settings there. */

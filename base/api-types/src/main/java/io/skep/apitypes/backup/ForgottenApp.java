@@ -1,4 +1,4 @@
-package io.skep.apitypes.app;
+package io.skep.apitypes.backup;
 
 import io.skep.apitypes.json.OmitEmpty;
 import java.util.List;

@@ -234,7 +234,8 @@ final class RaftNodeTest {
         List<String> others =
                 nodes.keySet().stream().filter(id -> !id.equals(leader)).toList();
         kill(others.get(0));
-        await(() -> node(leader).members().stream().anyMatch(member -> !member.reachable()));
+        await(() -> node(leader).members().stream()
+                .allMatch(member -> member.reachable() != member.nodeId().equals(others.get(0))));
         CompletableFuture<Void> removal = node(leader).removeMember(others.get(1));
         assertThatThrownBy(() -> removal.get(PATIENCE_SECONDS, TimeUnit.SECONDS))
                 .hasMessageContaining("loss of quorum");

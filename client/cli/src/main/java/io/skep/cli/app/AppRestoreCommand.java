@@ -5,12 +5,10 @@ import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.volume.VolumeTasks;
-import io.skep.common.text.ControlCharacters;
 import io.skep.dashboard.report.CommandEvent.Step;
 import io.skep.dashboard.report.CommandPlan;
 import io.skep.dashboard.report.DataLoss;
@@ -108,31 +106,15 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
         }
         AppRestoreReport plan = send(at == null ? "" : at.toString(), true);
         print(plan);
-        if (!plan.outcome().missing().isEmpty()) {
-            throw new IOException("nothing was changed, because " + name + " needs "
-                    + String.join("; and ", plan.outcome().missing()));
-        } else if (dryRun) {
+        if (!dialog().confirm(plan.outcome())) {
             return CommandLine.ExitCode.OK;
-        } else if (!confirmed) {
-            Confirmation.require(terminal, "nothing was changed");
         }
 
         terminal.report(Step.status(List.of("restoring the data, images and settings")));
         // A backup that ends meanwhile may have the damage that is to be repaired.
         AppRestoreReport done = send(plan.time().toString(), false);
         say("Restored " + done.app() + " from " + ResponseText.describeSnapshot(done.snapshot(), done.time()) + ".");
-        done.outcome().notes().stream()
-                .filter(note -> !plan.outcome().notes().contains(note))
-                .forEach(note -> say("Note: " + note + "."));
-        ResponseText.printWarnings(
-                terminal,
-                done.outcome().warnings().stream()
-                        .filter(warning -> !plan.outcome().warnings().contains(warning))
-                        .toList());
-        if (!done.outcome().silent().isEmpty()) {
-            throw new IOException("it is restored, but "
-                    + String.join(", and ", done.outcome().silent()) + "; see: skep why " + name);
-        }
+        dialog().conclude(plan.outcome(), done.outcome(), "restored");
         if (done.node().isEmpty()
                 && NamedApp.find(daemon.api(), done.app()) instanceof NamedApp.OfServices(AppSummary app)) {
             VolumeTasks.await(terminal, daemon, List.of(), app.services());
@@ -144,10 +126,7 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
         Optional<List<String>> inVolume = repository.isEmpty() ? inPinnedVolume() : Optional.empty();
         if (inVolume.isPresent()) {
             say("This restores " + path + " of " + name + " from a backup, and keeps the present one as old data.");
-            if (!dryRun && !confirmed) {
-                Confirmation.require(terminal, "nothing was changed");
-            }
-            return dryRun
+            return !dialog().confirm()
                     ? CommandLine.ExitCode.OK
                     : skep.applyAsInt(Stream.of(
                                     List.of("volume", "restore"),
@@ -162,10 +141,7 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
         String source = ResponseText.describeSnapshot(plan.snapshot(), plan.time());
         say(String.join(", ", plan.data()) + " returns to " + source + ". The present one is kept as old data.");
         ResponseText.printWarnings(terminal, plan.outcome().warnings());
-        if (!dryRun) {
-            if (!confirmed) {
-                Confirmation.require(terminal, "nothing was changed");
-            }
+        if (dialog().confirm()) {
             AppRestoreReport done = send(plan.time().toString(), false);
             say("Restored " + path + " from " + source + ".");
             done.outcome().notes().forEach(note -> say("Note: " + note + "."));
@@ -206,8 +182,11 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
         ResponseText.printWarnings(terminal, plan.outcome().warnings());
     }
 
+    private RestoreDialog dialog() {
+        return new RestoreDialog(terminal, name, dryRun, confirmed);
+    }
+
     private void say(String line) {
-        terminal.out().println(ControlCharacters.escape(line));
-        terminal.out().flush();
+        dialog().say(line);
     }
 }

@@ -7,7 +7,6 @@ import io.skep.apitypes.volume.RestoredVolumeFile;
 import io.skep.apitypes.volume.VolumeFileQuery;
 import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.Confirmation;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.stack.StackUndo;
@@ -108,21 +107,13 @@ final class AppRollbackCommand implements Callable<Integer>, MayLoseData {
                         : "It gets that image with its next update.");
     }
 
-    /** Returns whether to go on after the plan. */
-    private boolean confirm() throws IOException {
-        if (!dryRun && !confirmed) {
-            Confirmation.require(terminal, "nothing was changed");
-        }
-        return !dryRun;
-    }
-
     private void rollBackStack(AppSummary app) throws IOException, InterruptedException {
         try (StackApi api = new StackApi(daemon::connect)) {
             StackUndo undo =
                     new StackUndo(terminal, api, app.stack() ? name : StackLabels.SINGLE_SERVICE + name, number);
             if (!path.isEmpty()) {
                 restorePath(app, undo.copy());
-            } else if (undo.showPlan() && confirm()) {
+            } else if (undo.showPlan() && dialog().confirm()) {
                 undo.run();
             }
         }
@@ -133,7 +124,7 @@ final class AppRollbackCommand implements Callable<Integer>, MayLoseData {
                 .orElseThrow(
                         () -> new IOException(path + " is not inside a volume or a writable host path of " + name));
         say(path + " returns to copy " + copy + ". The present one is kept as old data.");
-        if (confirm()) {
+        if (dialog().confirm()) {
             RestoredVolumeFile done = daemon.api()
                     .call(VolumeFileRoutes.RESTORE
                             .at(found.volume().name())
@@ -147,10 +138,7 @@ final class AppRollbackCommand implements Callable<Integer>, MayLoseData {
         AppRollback plan = send(new AppRollback.Request(name, number, path, false, true));
         terminal.present(new CommandPlan.ProjectRollback(plan), this::lines);
         ResponseText.printWarnings(terminal, plan.outcome().warnings());
-        if (!plan.outcome().missing().isEmpty()) {
-            throw new IOException("nothing was changed, because " + name + " needs "
-                    + String.join("; and ", plan.outcome().missing()));
-        } else if (!confirm()) {
+        if (!dialog().confirm(plan.outcome())) {
             return;
         }
         terminal.report(Step.status(List.of("returning to the restore point")));
@@ -160,18 +148,7 @@ final class AppRollbackCommand implements Callable<Integer>, MayLoseData {
                 path.isEmpty()
                         ? "Rolled " + name + " back to " + done.time() + "."
                         : "Restored " + path + " as of " + done.time() + ".");
-        done.outcome().notes().stream()
-                .filter(note -> !plan.outcome().notes().contains(note))
-                .forEach(note -> say("Note: " + note + "."));
-        ResponseText.printWarnings(
-                terminal,
-                done.outcome().warnings().stream()
-                        .filter(warning -> !plan.outcome().warnings().contains(warning))
-                        .toList());
-        if (!done.outcome().silent().isEmpty()) {
-            throw new IOException("it is rolled back, but "
-                    + String.join(", and ", done.outcome().silent()) + "; see: skep why " + name);
-        }
+        dialog().conclude(plan.outcome(), done.outcome(), "rolled back");
     }
 
     private List<String> lines(CommandPlan.ProjectRollback record) {
@@ -201,7 +178,11 @@ final class AppRollbackCommand implements Callable<Integer>, MayLoseData {
         return daemon.api().call(AppRoutes.ROLL_BACK.at().withBody(request));
     }
 
+    private RestoreDialog dialog() {
+        return new RestoreDialog(terminal, name, dryRun, confirmed);
+    }
+
     private void say(String line) {
-        terminal.out().println(ControlCharacters.escape(line));
+        dialog().say(line);
     }
 }

@@ -118,7 +118,7 @@ final class BackupCommands {
                 if (!command.getRepository().isEmpty()) {
                     cluster = OlderNodes.withCurrentLevel(transaction.state(), cluster, "a further backup repository");
                 }
-                requireRoom(backups, command.getSettings());
+                checkAgainstOthers(backups, command.getSettings());
                 // The nodes' key identifies a repository, also after it was moved or copied.
                 if (!keyId(command.getSettings()).equals(keyId(backups.getSettings()))) {
                     forgetResults(transaction, now, backups);
@@ -185,7 +185,7 @@ final class BackupCommands {
         return volume.getLastBackup().getSnapshot();
     }
 
-    private static void requireRoom(ClusterBackups.Builder backups, BackupSettings settings) {
+    private static void checkAgainstOthers(ClusterBackups.Builder backups, BackupSettings settings) {
         if (backups.getOthersCount() >= BackupRepositories.REPOSITORIES_MAX) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,

@@ -85,9 +85,12 @@ public final class TreeMirror implements Closeable {
 
     /** Returns the number of bytes that a copy of trees of this size writes to a directory. */
     public static long cost(TreeSize size, Collection<Path> roots, Path directory) throws IOException {
-        return hasReflinks(roots, directory)
-                ? Math.min(size.bytes(), size.files() * SpaceGuard.FILE_BYTES_MIN)
-                : size.bytes();
+        return hasReflinks(roots, directory) ? reflinkCost(size) : size.bytes();
+    }
+
+    /** Returns the number of bytes that a copy with reflinks writes. */
+    public static long reflinkCost(TreeSize size) {
+        return Math.min(size.bytes(), size.files() * SpaceGuard.FILE_BYTES_MIN);
     }
 
     /** Checks that a copy of this size could be copied back into a directory. */

@@ -214,12 +214,13 @@ public final class LiveFiles {
                         STAGING + (end == 0 ? "" : "/") + path.substring(0, end));
             }
             staged.copyTo(path, _ -> true, root, STAGING + "/" + path);
+            DiskSync.fileSystem(root);
             return install(path, new LiveFiles(volume, root.resolve(STAGING)));
         }
     }
 
     /**
-     * Durably copies a path to an entry of a directory.
+     * Copies a path to an entry of a directory. The caller syncs that.
      *
      * @param enters as for {@link TreeArchive#write}
      */
@@ -239,7 +240,6 @@ public final class LiveFiles {
             TreeArchive.extract(confined, "", in, true);
             in.transferTo(OutputStream.nullOutputStream());
             sender.get();
-            DiskSync.fileSystem(directory);
         } catch (ExecutionException e) {
             throw new IOException(e.getCause());
         }
@@ -261,6 +261,7 @@ public final class LiveFiles {
                 requireCopyable(root.resolve(FileNames.path(path)), directory);
                 try (Closeable _ = () -> AtomicFiles.deleteTree(directory.resolve(STAGING))) {
                     copyTo(path, _ -> true, directory, STAGING);
+                    DiskSync.fileSystem(directory);
                     Files.move(directory.resolve(STAGING), target, StandardCopyOption.ATOMIC_MOVE);
                 }
                 DiskSync.directory(directory);

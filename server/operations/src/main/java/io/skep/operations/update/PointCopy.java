@@ -56,20 +56,20 @@ final class PointCopy implements Closeable {
     }
 
     /** Frees space for a copy by deleting older points. */
-    interface Room {
+    interface Budget {
         /**
          * Returns why a copy does not fit.
          *
          * @param onDisk the bytes that the point will have on the directory's disk
          * @param total those on all disks
          */
-        Optional<String> make(Path directory, long onDisk, long total) throws IOException;
+        Optional<String> admit(Path directory, long onDisk, long total) throws IOException;
     }
 
     private record Part(
             String source, PartialTree tree, Path directory, TreeSize size, boolean cloned, boolean database) {
         long cost() {
-            return cloned ? Math.min(size.bytes(), size.files() * 4096) : size.bytes();
+            return cloned ? TreeMirror.reflinkCost(size) : size.bytes();
         }
     }
 
@@ -92,7 +92,7 @@ final class PointCopy implements Closeable {
     }
 
     /** Chooses the data, and copies it while it is in use. */
-    void begin(NodeData node, Limits limits, Room room) throws IOException {
+    void begin(NodeData node, Limits limits, Budget budget) throws IOException {
         store.deleteCopies(project, number);
         recipe.getOmissionsList().forEach(omission -> point.addLeft(omission.getText()));
         List<Part> parts = new ArrayList<>();
@@ -105,9 +105,9 @@ final class PointCopy implements Closeable {
                 parts.add(measure(source, root, node, limits));
             }
         }
-        choose(parts, limits, room);
+        choose(parts, limits, budget);
         if (byDirectory.isEmpty() && !parts.isEmpty()) {
-            throw new NoRoomException(firstObstacle);
+            throw new NoPointException(firstObstacle);
         }
         for (Map.Entry<Path, List<Part>> group : byDirectory.entrySet()) {
             mirrors.add(TreeMirror.of(
@@ -117,11 +117,11 @@ final class PointCopy implements Closeable {
         }
     }
 
-    /** No data fits, so a smaller attempt is of no use. */
-    static final class NoRoomException extends IOException {
+    /** No data fits, or an image is gone, so a smaller attempt is of no use. */
+    static final class NoPointException extends IOException {
         private static final long serialVersionUID = 1;
 
-        NoRoomException(String reason) {
+        NoPointException(String reason) {
             super(reason);
         }
     }
@@ -159,18 +159,27 @@ final class PointCopy implements Closeable {
         boolean cloned = TreeMirror.hasReflinks(List.of(root), directory);
         long filesMax = cloned ? limits.clonedFiles() : limits.files();
         List<String> oldData = new ArrayList<>();
-        long[] counts = {0, 0, 0};
+        var found = new Object() {
+            long bytes;
+            long files;
+            boolean database;
+        };
         tree.walk((path, status) -> {
             if (!path.isEmpty() && FileSurvey.isSkeps(path, status)) {
                 oldData.add(path);
                 return false;
             }
-            counts[0] += status.allocatedBytes() / (status.isDirectory() ? 1 : Math.max(1, status.links()));
-            counts[2] += counts[2] == 0 && DATABASE.matcher(path).matches() ? 1 : 0;
-            return ++counts[1] <= filesMax;
+            found.bytes += status.allocatedBytes() / (status.isDirectory() ? 1 : Math.max(1, status.links()));
+            found.database = found.database || DATABASE.matcher(path).matches();
+            return ++found.files <= filesMax;
         });
         return new Part(
-                source, tree.without(oldData), directory, new TreeSize(counts[0], counts[1]), cloned, counts[2] > 0);
+                source,
+                tree.without(oldData),
+                directory,
+                new TreeSize(found.bytes, found.files),
+                cloned,
+                found.database);
     }
 
     /** Data on another disk is copied within that, unless a container could reach the copy there. */
@@ -191,7 +200,7 @@ final class PointCopy implements Closeable {
     }
 
     /** Takes the databases first, and then the smallest of the rest. */
-    private void choose(List<Part> parts, Limits limits, Room room) throws IOException {
+    private void choose(List<Part> parts, Limits limits, Budget budget) throws IOException {
         parts.sort(Comparator.comparing((Part part) -> !part.database()).thenComparingLong(Part::cost));
         TreeSize copied = new TreeSize(0, 0);
         long clonedFiles = 0;
@@ -206,7 +215,7 @@ final class PointCopy implements Closeable {
             } else if (total.bytes() > limits.bytes()) {
                 obstacle = Optional.of("the copy would exceed " + ByteSizes.format(limits.bytes()));
             } else {
-                obstacle = room.make(
+                obstacle = budget.admit(
                         part.directory(),
                         part.cost() + beside.stream().mapToLong(Part::cost).sum(),
                         part.cost() + point.getBytes());

@@ -5,19 +5,21 @@ import com.google.common.collect.Multiset;
 import io.skep.common.text.ByteSizes;
 import io.skep.engine.Engine;
 import io.skep.engine.file.HostMounts;
+import io.skep.linux.DiskSpace;
 import io.skep.operations.project.ProjectJournals;
 import io.skep.operations.update.PointRetention.Candidate;
 import io.skep.operations.update.PointRetention.Rank;
 import io.skep.wire.ProjectVersions;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -61,8 +63,8 @@ final class PointSpace {
         return readers.contains(project) || journals.isUnfinished(project);
     }
 
-    /** Returns the room for a project's new point. That takes the place of no point that another app relies on. */
-    PointCopy.Room roomFor(String project, Rank ownMax) {
+    /** Returns the budget for a project's new point. That takes the place of no point that another app relies on. */
+    PointCopy.Budget budgetFor(String project, Rank ownMax) {
         return (directory, onDisk, total) -> shrink(
                 directory,
                 onDisk,
@@ -79,10 +81,11 @@ final class PointSpace {
                     drop(each, "it has expired");
                 }
             }
+            Set<Object> devices = new HashSet<>();
             for (Path directory : PointRetention.candidates(store.all()).stream()
                     .flatMap(each -> directories(each).stream())
                     .toList()) {
-                if (Files.isDirectory(directory)) {
+                if (Files.isDirectory(directory) && devices.add(Files.getAttribute(directory, "unix:dev"))) {
                     var _ = shrink(directory, 0, 0, _ -> true);
                 }
             }
@@ -104,7 +107,6 @@ final class PointSpace {
             throws IOException {
         lock.lock();
         try {
-            FileStore disk = Files.getFileStore(directory);
             Object device = Files.getAttribute(directory, "unix:dev");
             List<Candidate> spare = PointRetention.candidates(store.all()).stream()
                     .filter(mayGo)
@@ -112,20 +114,21 @@ final class PointSpace {
             long spareBytes = spare.stream()
                     .mapToLong(each -> each.update().getPoint().getBytes())
                     .sum();
+            // It lists all images, so it is repeated only after a deletion.
+            long used = bytes();
             // Nothing is deleted for a copy that would not fit in any case.
-            for (Candidate each : onDisk > 0 && !fits(disk, onDisk - spareBytes) ? List.<Candidate>of() : spare) {
-                if ((!fits(disk, onDisk) && isOn(each, device))
-                        || (total <= BYTES_MAX && bytes() + total > BYTES_MAX)) {
+            for (Candidate each : onDisk > 0 && !fits(directory, onDisk - spareBytes) ? List.<Candidate>of() : spare) {
+                if ((!fits(directory, onDisk) && isOn(each, device))
+                        || (total <= BYTES_MAX && used + total > BYTES_MAX)) {
                     drop(each, "its space was needed");
+                    used = bytes();
                 }
             }
-            if (!fits(disk, onDisk)) {
+            if (!fits(directory, onDisk)) {
                 return Optional.of("less than " + FREE_PERCENT_MIN + " % of the disk at "
-                        + HostMounts.containing(engine.settings().dataRoot().resolve(directory))
-                                .target()
-                        + " would stay free");
+                        + HostMounts.containing(directory).target() + " would stay free");
             }
-            return total > 0 && bytes() + total > BYTES_MAX
+            return total > 0 && used + total > BYTES_MAX
                     ? Optional.of("the restore points of this node would exceed " + ByteSizes.format(BYTES_MAX))
                     : Optional.empty();
         } finally {
@@ -143,11 +146,10 @@ final class PointSpace {
         return false;
     }
 
-    private static boolean fits(FileStore disk, long bytes) throws IOException {
-        // As df counts: the blocks that are reserved for root are neither used nor available.
-        long available = disk.getUsableSpace();
-        long size = disk.getTotalSpace() - disk.getUnallocatedSpace() + available;
-        return available - bytes >= size / 100 * FREE_PERCENT_MIN;
+    private static boolean fits(Path directory, long bytes) {
+        DiskSpace space = DiskSpace.of(directory);
+        return !new DiskSpace(space.usedBytes() + bytes, space.availableBytes() - bytes)
+                .isUsedAbove(100 - FREE_PERCENT_MIN);
     }
 
     private long bytes() {

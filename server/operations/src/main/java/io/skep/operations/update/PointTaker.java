@@ -70,7 +70,7 @@ final class PointTaker {
             } catch (IOException | EngineException e) {
                 store.deleteCopies(project, number);
                 failure = String.valueOf(e.getMessage());
-                if (e instanceof PointCopy.NoRoomException) {
+                if (e instanceof PointCopy.NoPointException) {
                     break;
                 }
                 LOG.warn("project {}: failed to copy its data for a restore point: {}", project, failure);
@@ -91,7 +91,7 @@ final class PointTaker {
                 .build();
         for (ProjectRecipe.Image image : recipe.getImagesList()) {
             if (!engine.images().held().has(image.getId())) {
-                throw new PointCopy.NoRoomException("its earlier image " + image.getNames(0) + " had been removed");
+                throw new PointCopy.NoPointException("its earlier image " + image.getNames(0) + " had been removed");
             }
         }
         boolean proven = versions.getMembersList().stream().noneMatch(ProjectVersions.Member::getFailing)
@@ -103,7 +103,7 @@ final class PointTaker {
                 copy.begin(
                         projects.data(),
                         limits,
-                        space.roomFor(project, proven ? PointRetention.Rank.WELL : PointRetention.Rank.NEWEST));
+                        space.budgetFor(project, proven ? PointRetention.Rank.WELL : PointRetention.Rank.NEWEST));
                 return true;
             });
             return copy;

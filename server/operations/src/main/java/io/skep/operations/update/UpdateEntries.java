@@ -63,7 +63,7 @@ public final class UpdateEntries {
                 .map(update -> {
                     boolean canReturn = update.hasFinishedAt()
                             && update.getPreviousCount() > 0
-                            && update.getReplaces() != history.current()
+                            && history.replacedBy(update) != history.current()
                             && (StackHistory.tookEffect(update) || KeptCopies.exists(update));
                     List<String> notes = new ArrayList<>();
                     if (!update.getError().isEmpty()) {
@@ -77,7 +77,7 @@ public final class UpdateEntries {
                     }
                     return new Entry(
                             Times.of(update.getMeta().getCreatedAt()),
-                            update.getUndoes().isEmpty() ? AppHistory.Kind.UPDATE : AppHistory.Kind.ROLLBACK,
+                            StackHistory.isRollback(update) ? AppHistory.Kind.ROLLBACK : AppHistory.Kind.UPDATE,
                             "deployment " + update.getNumber() + ": "
                                     + String.join(
                                             "; ",
@@ -85,7 +85,7 @@ public final class UpdateEntries {
                                                     ? update.getChangesList()
                                                     : update.getServicesList()),
                             notes,
-                            canReturn ? rollback(StackLabels.appName(stack), update.getReplaces()) : "");
+                            canReturn ? rollback(StackLabels.appName(stack), history.replacedBy(update)) : "");
                 })
                 .toList();
     }

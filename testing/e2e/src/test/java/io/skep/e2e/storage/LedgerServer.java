@@ -107,11 +107,7 @@ final class LedgerServer implements AutoCloseable {
                     "cd %s; truncate -s 16G xfs; mkfs.xfs -q xfs; mount -o loop xfs data".formatted(host.directory()));
         }
 
-        machines.sh(
-                host,
-                "mkdir -p %1$s; mount --bind %1$s $PWD"
-                        .formatted(host.directory().resolve("data/apps")));
-        host.startWithContainers("--insecure-registry=" + registry.address());
+        machines.boot(host, "--insecure-registry=" + registry.address());
         acknowledgements = new ServerSocket(0, 50, InetAddress.getByName(machines.lab.gateway()));
         Thread.ofPlatform().daemon().start(this::listen);
         host.load(ShopServer.image(machines.lab));

@@ -35,12 +35,12 @@ final class ProjectMachines implements AutoCloseable {
     }
 
     /** Like {@link #powerOn}, for a host that is to stay cut off. */
-    void boot(LabHost host) {
+    void boot(LabHost host, String... flags) {
         sh(
                 host,
                 "mkdir -p %1$s; mount --bind %1$s $PWD"
                         .formatted(host.directory().resolve("data/apps")));
-        host.startWithContainers();
+        host.startWithContainers(flags);
     }
 
     /** A host without power is silent. Closed connections would look like a restart of its daemon. */

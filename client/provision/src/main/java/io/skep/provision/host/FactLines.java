@@ -89,6 +89,7 @@ final class FactLines {
                     has("apt"),
                     Duration.ofSeconds(Long.parseLong(text("time")) - now.getEpochSecond()),
                     CanonicalAddress.of(word(text("ssh"), 2)),
+                    CanonicalAddress.of(word(text("ssh"), 0).replace("-", "")),
                     subnets("address"),
                     subnets("route"),
                     listeners,

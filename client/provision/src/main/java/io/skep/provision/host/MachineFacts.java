@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param glibc the version of the GNU C library, or {@code musl}; empty if unknown
  * @param clockOffset how far the host's clock is ahead of this computer's
  * @param sshAddress the host's end of the ssh connection; empty if unknown
+ * @param sshClient the other end; empty if the command runs on the host
  * @param addresses with their prefix lengths
  * @param routes IPv4, without the default route
  * @param listeners the name of the process on each port, by keys such as {@code 2377/tcp} and, on Linux, also
@@ -38,6 +39,7 @@ public record MachineFacts(
         boolean apt,
         Duration clockOffset,
         String sshAddress,
+        String sshClient,
         List<LinkSubnet> addresses,
         List<LinkSubnet> routes,
         Map<String, String> listeners,
@@ -83,6 +85,7 @@ public record MachineFacts(
                 apt,
                 clockOffset,
                 sshAddress,
+                sshClient,
                 addresses,
                 routes,
                 others,

@@ -126,12 +126,17 @@ public final class AddressPlanner {
         return address.isSiteLocalAddress() && subnet.length() < 31;
     }
 
-    /** Returns the rules that a node needs. VXLAN has no authentication, so only the API is open to everyone. */
-    static List<FirewallRule> rules(Collection<String> sources, boolean lanDns) {
-        List<FirewallRule> rules =
-                new ArrayList<>(List.of(new FirewallRule(FirewallRule.ANY, DaemonSettings.API_PORT, "tcp")));
+    /** Returns the rules that let a client or another node use a node's API. */
+    static FirewallRule apiRule(String source) {
+        return new FirewallRule(source, DaemonSettings.API_PORT, "tcp");
+    }
+
+    /** Returns the rules for the traffic of other nodes. */
+    static List<FirewallRule> rules(Collection<String> sources) {
+        List<FirewallRule> rules = new ArrayList<>();
         for (String source : sources) {
-            for (int port : lanDns ? List.of(2377, 7946, 53) : List.of(2377, 7946)) {
+            rules.add(apiRule(source));
+            for (int port : List.of(2377, 7946)) {
                 rules.add(new FirewallRule(source, port, "tcp"));
                 rules.add(new FirewallRule(source, port, "udp"));
             }

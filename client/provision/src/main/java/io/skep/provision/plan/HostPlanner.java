@@ -1,5 +1,7 @@
 package io.skep.provision.plan;
 
+import com.google.common.collect.Maps;
+import com.google.common.net.InetAddresses;
 import io.skep.common.volume.ReplicaPorts;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.FirewallRule;
@@ -14,11 +16,11 @@ import io.skep.provision.ssh.CanonicalAddress;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +32,7 @@ final class HostPlanner {
     private final Inventory inventory;
     private final Observation observed;
     private final LocalState local;
-    private final Set<String> sources = new LinkedHashSet<>();
-    private final Set<String> skepSources = new LinkedHashSet<>();
+    private final Map<InventoryHost, String> sourceByHost = new LinkedHashMap<>();
     private final List<String> managers = new ArrayList<>();
 
     HostPlanner(Inventory inventory, Observation observed, LocalState local) {
@@ -40,15 +41,17 @@ final class HostPlanner {
         this.local = local;
         observed.hosts().forEach((host, facts) -> {
             String address = AddressPlanner.advertised(host, facts);
-            String source = AddressPlanner.source(facts.machine(), address);
-            sources.add(source);
-            if (host.runsSkep()) {
-                skepSources.add(source);
-            }
+            sourceByHost.put(host, AddressPlanner.source(facts.machine(), address));
             if (host.isManager()) {
                 managers.add(AddressPlanner.withPort(address, 2377));
             }
         });
+    }
+
+    private List<String> sources(Predicate<InventoryHost> included) {
+        return Maps.filterKeys(sourceByHost, included::test).values().stream()
+                .distinct()
+                .toList();
     }
 
     /** Plans a host; the {@code founder} creates the cluster. */
@@ -63,7 +66,22 @@ final class HostPlanner {
         boolean canHoldReplicas = host.runsSkep() && settings.runsContainers();
         List<FirewallRule> rules = new ArrayList<>();
         if (!facts.machine().firewall().isEmpty()) {
-            rules.addAll(AddressPlanner.rules(sources, settings.values().containsKey("lan-domain")));
+            List<String> sources = sources(other -> !other.equals(host));
+            List<String> skepSources = sources(other -> !other.equals(host) && other.runsSkep());
+            String client = facts.machine().sshClient();
+            if (InetAddresses.isInetAddress(client)
+                    && !InetAddresses.forString(client).isLoopbackAddress()
+                    && !facts.machine().owns(client)
+                    && !facts.machine().firewallRules().contains(AddressPlanner.apiRule(FirewallRule.ANY))
+                    && !sources.contains(client)) {
+                rules.add(AddressPlanner.apiRule(client));
+            }
+            rules.addAll(AddressPlanner.rules(sources));
+            if (settings.values().containsKey("lan-domain")) {
+                sources(_ -> true)
+                        .forEach(source -> Stream.of("tcp", "udp")
+                                .forEach(protocol -> rules.add(new FirewallRule(source, 53, protocol))));
+            }
             if (facts.machine().windows()) {
                 // Nodes notice a lost host by its missing ping replies. Linux firewalls allow pings by default.
                 sources.forEach(source -> rules.add(new FirewallRule(source, 0, "icmp")));

@@ -88,6 +88,7 @@ final class ClusterPlannerTest {
                             true,
                             Duration.ofSeconds(clockSeconds),
                             "",
+                            "",
                             List.of(new MachineFacts.LinkSubnet("eth0", Subnet.parse(address))),
                             List.of(),
                             listeners,

@@ -193,6 +193,7 @@ public final class PlanScenario {
                 host.flag("apt"),
                 Duration.ofSeconds(host.number("clock")),
                 "",
+                host.text("client"),
                 subnets(host.strings("addresses")),
                 subnets(host.strings("routes")),
                 host.texts("ports"),

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -138,14 +139,15 @@ final class PlannedChangesTest {
             192.168.1.11/32 | 192.168.1.11
             203.0.113.5/24  | 203.0.113.5
             """)
-    void opensOnlyTheApiToEveryone(String address, String source) throws IOException {
+    void opensPortsOnlyToTheOtherNodes(String address, String source) throws IOException {
         ClusterPlan plan = new PlanScenario(directory)
-                .host("oak", "role: manager", "firewall: ufw, addresses: [eth0 " + address + "]")
+                .host("oak", "role: manager", "firewall: ufw, addresses: [eth0 172.16.0.1/24]")
+                .host("elm", "", "addresses: [eth0 " + address + "]")
                 .plan("");
 
         assertThat(plan.hosts().getFirst().rules())
                 .containsExactly(
-                        new FirewallRule("any", 2376, "tcp"),
+                        new FirewallRule(source, 2376, "tcp"),
                         new FirewallRule(source, 2377, "tcp"),
                         new FirewallRule(source, 2377, "udp"),
                         new FirewallRule(source, 7946, "tcp"),
@@ -154,6 +156,19 @@ final class PlannedChangesTest {
                         new FirewallRule(source, 0, "esp"),
                         new FirewallRule(source, "7800-7899", "tcp"),
                         new FirewallRule(source, 7800, "udp"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', ''", "127.0.0.1, ''", "192.168.1.50, 192.168.1.50 2376"})
+    void aSingleServerOpensOnlyItsApiToARemoteClient(String client, String opened) throws IOException {
+        ClusterPlan plan = new PlanScenario(directory)
+                .host("oak", "role: manager", "firewall: ufw, client: '" + client + "'")
+                .plan("");
+
+        assertThat(plan.hosts().getFirst().rules().stream()
+                        .map(rule -> rule.source() + " " + rule.ports())
+                        .collect(Collectors.joining()))
+                .isEqualTo(opened);
     }
 
     @Test

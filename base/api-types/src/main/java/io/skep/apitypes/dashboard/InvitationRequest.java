@@ -8,9 +8,11 @@ import org.jspecify.annotations.Nullable;
  * A user to invite.
  *
  * @param user the user's name
- * @param role {@code guest}, {@code viewer}, {@code operator} or {@code admin}; the default is {@code viewer}, or the
+ * @param role {@code guest}, {@code viewer}, {@code operator} or {@code admin}; the default is {@code guest}, or the
  *     {@code DefaultRole} of a known user
- * @param stacks the stacks that the role is limited to; empty for the whole cluster
+ * @param stacks the apps that the role is limited to; a new user other than an administrator needs these or
+ *     {@code AllApps}
+ * @param allApps whether the role applies to the whole cluster
  * @param allowed extra permissions, as for {@code --allow}
  * @param invitationLifetime in nanoseconds, up to 7 days; the default is 1 hour
  * @param sessionLifetime in nanoseconds, up to 90 days; the default is 24 hours
@@ -22,6 +24,7 @@ public record InvitationRequest(
         String user,
         @Nullable String role,
         List<String> stacks,
+        @OmitEmpty boolean allApps,
         List<String> allowed,
         @Nullable Long invitationLifetime,
         @Nullable Long sessionLifetime,

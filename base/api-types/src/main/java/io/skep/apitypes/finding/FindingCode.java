@@ -273,6 +273,8 @@ public enum FindingCode {
     PROJECT_ROUTE_REFUSED(Category.PROXY),
     /** A project's proxy labels have changed, but the names that an administrator has stored replace them. */
     PROJECT_LABELS_OVERRIDDEN(Category.PROXY),
+    /** A project's label for a login is gone, and the login stays until an administrator gives it up. */
+    PROJECT_LOGIN_KEPT(Category.PROXY),
     /** Another route has the same URL. */
     PROXY_ROUTE_CONFLICT(Category.PROXY),
     /** A service publishes a port that the proxy needs. */

@@ -1,5 +1,7 @@
 package io.skep.apitypes.stack;
 
+import io.skep.apitypes.json.OmitEmpty;
+import io.skep.common.json.JsonView;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,9 +13,14 @@ import org.jspecify.annotations.Nullable;
  * @param project omitted if none are kept
  * @param edits the last ten edits since the files came from their origin, oldest first
  * @param otherChanges the entries of the history that changed the stack without changing the files, oldest first
+ * @param lastSpecs of a removed stack: Docker's specs of its services, as they last ran
  */
 public record StoredSource(
-        long deployment, @Nullable StackFiles project, List<Edit> edits, List<StackDeployment> otherChanges) {
+        long deployment,
+        @Nullable StackFiles project,
+        List<Edit> edits,
+        List<StackDeployment> otherChanges,
+        @OmitEmpty List<JsonView> lastSpecs) {
     /**
      * Which files to read.
      *

@@ -58,10 +58,7 @@ final class AppNameCommand implements Callable<Integer> {
             description = "The container's HTTP port (default: its only published one)")
     private String port = "";
 
-    @Option(
-            names = "--access",
-            paramLabel = "CLIENTS",
-            description = "lan or public (default: lan under the LAN domain, else public)")
+    @Option(names = "--access", paramLabel = "CLIENTS", description = "lan or public (default: lan)")
     private String access = "";
 
     @Option(names = "--login", paramLabel = "USERS", description = "all, none, or users separated by commas")

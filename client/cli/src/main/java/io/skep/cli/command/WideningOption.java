@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 public final class WideningOption {
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask if the change widens access")
+            description = "Confirm a change that widens access")
     private boolean confirmed;
 
     public boolean isConfirmed() {

@@ -1,13 +1,15 @@
 package io.skep.cli.command;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.text.ControlCharacters;
+import io.skep.http.ApiStatusException;
 import io.skep.http.WideningConsent;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 
 /**
- * Warns that a change widens access, and asks on a terminal. A script continues.
+ * Warns that a change widens access, and asks on a terminal. A script needs {@code --yes}.
  *
  * @param confirmed whether the command has {@code --yes}
  */
@@ -19,6 +21,12 @@ public record WideningPrompt(CommandContext terminal, boolean confirmed) impleme
         PrintWriter out = asks ? terminal.out() : terminal.err();
         warnings.forEach(warning -> out.println("WARNING: " + ControlCharacters.escape(warning)));
         out.flush();
+        if (!confirmed && !asks) {
+            throw new ApiStatusException(
+                    409,
+                    ErrorCode.WIDENS_ACCESS,
+                    "nothing was changed, because this widens access; to confirm it without a terminal, use --yes");
+        }
         return !asks || Confirmation.ask(terminal);
     }
 }

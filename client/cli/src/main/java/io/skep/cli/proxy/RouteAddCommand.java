@@ -58,10 +58,7 @@ final class RouteAddCommand implements Callable<Integer> {
             description = "strip-path, hsts, http or pass-identity, separated by commas")
     private List<String> options = new ArrayList<>();
 
-    @Option(
-            names = "--access",
-            paramLabel = "CLIENTS",
-            description = "lan or public (default: lan under the LAN domain, else public)")
+    @Option(names = "--access", paramLabel = "CLIENTS", description = "lan or public (default: lan)")
     private String access = "";
 
     @Option(

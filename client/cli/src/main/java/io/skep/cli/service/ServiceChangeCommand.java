@@ -60,7 +60,7 @@ abstract class ServiceChangeCommand extends ApiCommand {
                 // The daemon omits an empty list.
                 .filter(field -> !(field.before().isEmpty() && field.after().equals("[]")))
                 .toList();
-        DiffRedactor redactor = new DiffRedactor(Map.of(), Map.of());
+        DiffRedactor redactor = new DiffRedactor(List.of(), Map.of());
         terminal.present(
                 new CommandPlan.SpecChange(
                         target.name(),

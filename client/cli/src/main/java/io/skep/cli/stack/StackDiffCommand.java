@@ -64,7 +64,7 @@ final class StackDiffCommand implements Callable<Integer> {
                 ComposeProject project = files.load(
                         terminal.environment(), new ExistingStacks(api::connect), cluster.services(), diagnostics);
                 StackModel stack = files.convert(api, project, cluster.services(), diagnostics);
-                DiffRedactor redactor = new DiffRedactor(project.variables(), terminal.environment());
+                DiffRedactor redactor = new DiffRedactor(project.allVariables(), terminal.environment());
                 if (build) {
                     return new Comparison(cluster.buildAndPlan(api, stack, terminal, diagnostics), redactor);
                 }

@@ -20,10 +20,13 @@ final class CredentialOptions {
             names = "--role",
             paramLabel = "ROLE",
             description =
-                    "guest (only for passkeys), viewer, operator, admin, or inherit (default: the user's role, or viewer)")
+                    "guest (only for passkeys), viewer, operator, admin, or inherit (default: the user's role; for a new user, viewer with a file and guest with a passkey)")
     private @Nullable String role;
 
-    @Option(names = "--stack", paramLabel = "STACK", description = "Limit the role to this stack (repeatable)")
+    @Option(
+            names = {"--app", "--stack"},
+            paramLabel = "APP",
+            description = "Limit the role to this app (repeatable)")
     private List<String> stacks = new ArrayList<>();
 
     @Option(
@@ -57,12 +60,18 @@ final class CredentialOptions {
             throw new IOException("conflicting options: --role inherit takes no --stack or --allow");
         }
         RoleGrant given = new RoleGrant(
-                user, role == null || asked ? RoleChoice.VIEWER : role, stacks, List.of(), List.of(), allowed);
+                user,
+                role != null && !asked ? role : forFile ? RoleChoice.VIEWER : RoleChoice.GUEST,
+                stacks,
+                List.of(),
+                List.of(),
+                allowed);
         if (namesRole()) {
             return RoleChoice.of(given);
         }
         if (hasDetails) {
             return users.find(user)
+                    .filter(_ -> forFile)
                     .map(existing -> RoleChoice.viewer(existing, given))
                     .orElseGet(() -> RoleChoice.of(given));
         }

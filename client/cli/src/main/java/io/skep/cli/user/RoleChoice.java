@@ -91,14 +91,14 @@ record RoleChoice(List<RoleGrant> roles, String warning) {
                 && roles.getFirst().nodes().isEmpty();
     }
 
-    /** Returns a warning if a new role drops a limit of the user's. An admin has no scope, and a guest no access. */
+    /** Returns a warning if a new role drops a limit of the user's. An admin has no scope. */
     static Optional<String> widening(UserSummary user, RoleGrant next) {
-        boolean widens = Set.of(VIEWER, "operator").contains(next.role())
+        boolean widens = !next.role().equalsIgnoreCase(ADMIN)
                 && scope(next).isEmpty()
                 && user.roles().stream().anyMatch(role -> !scope(role).isEmpty());
         return widens
                 ? Optional.of(user.name() + " is " + describe(user.roles()) + ", and would become " + next.role()
-                        + " of the whole cluster; to limit the role, use --stack")
+                        + " of the whole cluster; to limit the role, use --app")
                 : Optional.empty();
     }
 

@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "invite",
         description = "Print a one-time link and QR code with which a user creates a passkey.",
-        footer = {"skep user invite anna --name phone", "skep user invite ben --role operator --stack shop"},
+        footer = {"skep user invite carla --app photos", "skep user invite ben --role operator --app shop"},
         mixinStandardHelpOptions = true)
 public final class UserInviteCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -46,6 +46,9 @@ public final class UserInviteCommand implements Callable<Integer> {
 
     @Mixin
     private CredentialOptions credential = new CredentialOptions();
+
+    @Option(names = "--all-apps", description = "Give the role for all apps, also future ones")
+    private boolean allApps;
 
     @Option(
             names = "--expires",
@@ -110,6 +113,7 @@ public final class UserInviteCommand implements Callable<Integer> {
                 user,
                 role.role(),
                 role.stacks(),
+                allApps,
                 role.allowed(),
                 TimeUnit.NANOSECONDS.convert(lifetime),
                 TimeUnit.NANOSECONDS.convert(sessionLifetime),
@@ -132,6 +136,9 @@ public final class UserInviteCommand implements Callable<Integer> {
             TerminalQrCode.lines(invitation.url()).forEach(terminal.out()::println);
             terminal.out()
                     .println("This link logs in " + user + " as " + RoleChoice.describe(choice.roles())
+                            + (role.stacks().isEmpty() && !role.role().equalsIgnoreCase(RoleChoice.ADMIN)
+                                    ? ", for all apps"
+                                    : "")
                             + ". It works once, and expires in "
                             + HumanDuration.format(lifetime).toLowerCase(Locale.ROOT) + ".");
             terminal.out()
@@ -156,7 +163,7 @@ public final class UserInviteCommand implements Callable<Integer> {
                 || !Set.copyOf(current.stacks()).equals(Set.copyOf(wanted.stacks()))
                 || !Set.copyOf(current.allowed()).equals(Set.copyOf(wanted.allowed()))) {
             throw new IOException(user + " is " + RoleChoice.describe(known.roles())
-                    + "; omit --role, --stack and --allow to keep that, or first run \"skep user role " + user
+                    + "; omit --role, --app and --allow to keep that, or first run \"skep user role " + user
                     + " ROLE\"");
         }
     }

@@ -42,7 +42,10 @@ final class UserRoleCommand implements Callable<Integer> {
             description = "guest (only apps behind the login), viewer, operator or admin")
     private String role = "";
 
-    @Option(names = "--stack", paramLabel = "STACK", description = "Limit the role to this stack (repeatable)")
+    @Option(
+            names = {"--app", "--stack"},
+            paramLabel = "APP",
+            description = "Limit the role to this app (repeatable)")
     private List<String> stacks = new ArrayList<>();
 
     @Option(

@@ -45,13 +45,13 @@ class RoleChoiceTest {
             operator of blog | viewer         | true
             viewer of blog   | operator       | true
             operator of blog | viewer of blog | false
-            operator of blog | guest          | false
+            operator of blog | guest          | true
             operator of blog | admin          | false
             operator         | viewer         | false
             """)
     void aRoleThatDropsItsLimitWarns(String has, String gets, boolean warns) {
-        String warning = "ben is " + has + ", and would become " + gets
-                + " of the whole cluster; to limit the role, use --stack";
+        String warning =
+                "ben is " + has + ", and would become " + gets + " of the whole cluster; to limit the role, use --app";
 
         assertThat(RoleChoice.widening(user(List.of(role(has)), List.of()), role(gets))
                         .orElse(""))

@@ -31,10 +31,14 @@ public final class DiffRedactor {
     /**
      * Creates a redactor for one project.
      *
-     * @param variables all variables of the project
+     * @param variables all variables of the project, and of each one that it includes
      * @param environment those of them that come from the process, and not from a file
      */
-    public DiffRedactor(Map<String, String> variables, Map<String, String> environment) {
+    public DiffRedactor(List<Map<String, String>> variables, Map<String, String> environment) {
+        variables.forEach(each -> add(each, environment));
+    }
+
+    private void add(Map<String, String> variables, Map<String, String> environment) {
         variables.forEach((name, value) -> {
             if (CredentialMask.looksSensitive(name) && !SHELL_DIRECTORIES.contains(name)) {
                 credentials.addAll(parts(value));

@@ -31,11 +31,18 @@ final class EditedModel {
     private final StackModel after;
     private final DeployedStack deployed;
     private final EditedShipments shipments;
+    private final LastRun lastRun;
     private final Map<String, StackModel.Service> earlier = new HashMap<>();
     private final Map<String, ServiceImage> keptImages = new HashMap<>();
 
     /** @param before null to make the whole stack match the edited files */
-    EditedModel(@Nullable StackModel before, StackModel after, DeployedStack deployed, EditedShipments shipments) {
+    EditedModel(
+            @Nullable StackModel before,
+            StackModel after,
+            DeployedStack deployed,
+            EditedShipments shipments,
+            LastRun lastRun) {
+        this.lastRun = lastRun;
         this.before = before;
         this.after = after;
         this.deployed = deployed;
@@ -55,10 +62,13 @@ final class EditedModel {
         for (StackModel.Service service : after.services()) {
             Map<String, Object> spec = shipments.withDeployedVersions(service, unedited);
             StackModel.Service old = earlier.get(service.name());
-            JsonView current = deployed.specs().get(service.name());
+            JsonView last = lastRun.of(service.name()).orElse(null);
+            JsonView current = deployed.specs().getOrDefault(service.name(), last);
             if (before != null && old != null) {
                 JsonView base = parsed(shipments.withDeployedVersions(old, before.shipments()));
-                if (base.equals(parsed(spec))
+                if (deployed.specs().isEmpty()) {
+                    spec = last == null ? spec : SpecMerge.merge(base, parsed(spec), LastRun.appliedTo(base, last));
+                } else if (base.equals(parsed(spec))
                         && old.image().equals(service.image())
                         && references(service).noneMatch(used -> data.containsKey(key(used)))) {
                     continue;
@@ -127,7 +137,8 @@ final class EditedModel {
         after.data().stream()
                 .filter(object -> !object.external() && !StoredProject.isPlaceholder(object))
                 .forEach(object -> data.put(key(object), object));
-        for (StackModel.Data old : before == null ? List.<StackModel.Data>of() : before.data()) {
+        for (StackModel.Data old :
+                before == null || deployed.specs().isEmpty() ? List.<StackModel.Data>of() : before.data()) {
             data.computeIfPresent(key(old), (_, object) -> object.spec().equals(old.spec()) ? null : object);
         }
         return data;

@@ -124,11 +124,20 @@ public final class StackEdit implements Closeable {
                     edited.origin(),
                     "the stored files have changed since you opened them, and yours would replace them; to see those, discard your edits");
         }
-        StackModel original = request.reset() || deployed.specs().isEmpty() ? null : original(edited);
-        if (original != null && stored != null) {
+        boolean returns = request.opened() != null
+                && !request.reset()
+                && stored != null
+                && !stored.lastSpecs().isEmpty();
+        StackModel original = request.reset() || (deployed.specs().isEmpty() && !returns) ? null : original(edited);
+        if (original != null && stored != null && !returns) {
             warnIfUnapplied(edited, stored.deployment());
         }
-        EditedModel model = new EditedModel(original, edited, deployed, shipments);
+        EditedModel model = new EditedModel(
+                original,
+                edited,
+                deployed,
+                shipments,
+                returns && stored != null ? new LastRun(stored.lastSpecs()) : LastRun.NONE);
         StackModel stack = model.build(networks());
         stack.services().stream()
                 .filter(service -> !deployed.specs().containsKey(service.name()))

@@ -39,6 +39,7 @@ public final class ComposeLoader {
     private final LoadBudget budget = new LoadBudget();
     private final Set<UnsetVariable> unset = new LinkedHashSet<>();
     private final Map<String, String> includedVariables = new HashMap<>();
+    private final List<Map<String, String>> includedFileVariables = new ArrayList<>();
 
     /** The includes and extended services that are being resolved, outermost first. */
     private final List<String> open = new ArrayList<>();
@@ -224,6 +225,7 @@ public final class ComposeLoader {
                 allProfiles,
                 variables,
                 includedVariables,
+                includedFileVariables,
                 unset,
                 files,
                 inputs);
@@ -387,6 +389,9 @@ public final class ComposeLoader {
                 : dotEnv(include, directory);
         enter(include, sources.getFirst().name());
         Map<String, String> visible = own.isEmpty() ? variables : variables(own, variables);
+        if (!own.isEmpty()) {
+            includedFileVariables.add(visible);
+        }
         ComposeNode project = read(sources, directory, visible);
         open.removeLast();
         for (String section : List.of("secrets", "configs")) {

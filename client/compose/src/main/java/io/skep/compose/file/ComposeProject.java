@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param inactiveServices the services whose profiles are not active
  * @param profiles all that the services name, active or not
  * @param includedVariables the values that only the secrets and configs of an included file see; use {@link #variable}
+ * @param includedFileVariables the variables from the files of each included project
  */
 public record ComposeProject(
         String name,
@@ -26,6 +28,7 @@ public record ComposeProject(
         Set<String> profiles,
         Map<String, String> variables,
         Map<String, String> includedVariables,
+        List<Map<String, String>> includedFileVariables,
         Set<UnsetVariable> unsetVariables,
         ProjectFiles files,
         ProjectInputs inputs) {
@@ -39,6 +42,12 @@ public record ComposeProject(
     /** Returns the value of the variable that the key {@code environment} of a secret or config names, or null. */
     public @Nullable String variable(ComposeNode environment) {
         return includedVariables.getOrDefault(includedKey(environment), variables.get(environment.text()));
+    }
+
+    /** Returns the project's variables, and those of each project that it includes. */
+    public List<Map<String, String>> allVariables() {
+        return Stream.concat(Stream.of(variables), includedFileVariables.stream())
+                .toList();
     }
 
     static String includedKey(ComposeNode environment) {
@@ -91,6 +100,7 @@ public record ComposeProject(
                 profiles,
                 variables,
                 includedVariables,
+                includedFileVariables,
                 unsetVariables,
                 files,
                 inputs);

@@ -45,7 +45,7 @@ class SpecDiffTest {
     @Test
     void hidesBothSidesOfAFieldWithAVariablesValue() throws IOException {
         DiffRedactor redactor = new DiffRedactor(
-                Map.of("AUTH", "new \"wax\"", "DEBUG", "1", "API_TOKEN", "honey", "USER", "root"),
+                List.of(Map.of("DEBUG", "1", "API_TOKEN", "honey", "USER", "root"), Map.of("AUTH", "new \"wax\"")),
                 Map.of("API_TOKEN", "honey", "USER", "root"));
         JsonView before = json("""
                 {"TaskTemplate": {"ContainerSpec": {"Args": ["-a", "old"], "Command": ["su", "root", "10"]}}}""");

@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.stack.StackFiles;
+import io.skep.apitypes.stack.StoredSource;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.CannedDaemon;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackPlan;
@@ -12,8 +15,10 @@ import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.SourceFiles;
+import io.skep.http.JsonText;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -115,12 +120,43 @@ class StackEditTest {
                 .containsExactly(Diagnostic.Severity.NOTE);
     }
 
+    @Test
+    void aRemovedStackReturnsAsItLastRan() throws Exception {
+        add("compose.yaml", StackFiles.Kind.COMPOSE, "services: {web: {image: album, ports: ['8080:80']}}");
+        StackFiles project = project();
+        JsonView last = new JsonView(Map.of(
+                "Name", "app_web",
+                "Labels", Map.of("io.skep.proxy.host", "album.home", "io.skep.proxy.login", "all"),
+                "TaskTemplate", Map.of("ContainerSpec", Map.of("Image", "album:2@sha256:2"))));
+        daemon.respond(
+                "/skep/stacks/app/source",
+                JsonText.compact(
+                        JsonEncoder.object(new StoredSource(1, project, List.of(), List.of(), List.of(last)))));
+
+        assertThat(plan(new StackEdit.Request("app", project, project, false))
+                        .services()
+                        .getFirst()
+                        .spec()
+                        .toString())
+                .contains("io.skep.proxy.login=all", "Image=album:2@sha256:2")
+                .doesNotContain("8080");
+    }
+
     private void add(String path, StackFiles.Kind kind, String text) {
         files.add(SourceFiles.file(path, kind, text.getBytes(UTF_8)));
     }
 
     private StackPlan paste(String compose) throws Exception {
         add("compose.yaml", StackFiles.Kind.COMPOSE, compose);
+        return plan(new StackEdit.Request("app", null, project(), false));
+    }
+
+    private StackFiles project() {
+        return new StackFiles(
+                StackFiles.Origin.NONE, files, List.of("compose.yaml"), List.of(), List.of(), List.of(), List.of());
+    }
+
+    private StackPlan plan(StackEdit.Request request) throws Exception {
         daemon.respond("/distribution/album:latest/json", "{Descriptor: {digest: 'sha256:1'}}");
         for (String list : List.of("/services", "/tasks", "/nodes")) {
             daemon.respond(list, "[]");
@@ -128,10 +164,8 @@ class StackEditTest {
         daemon.respond("/skep/volume-policy", "{}");
         daemon.respond("/skep/data", "{}");
         daemon.respond("/skep/stacks/check", "{Services: [{}]}");
-        StackFiles project = new StackFiles(
-                StackFiles.Origin.NONE, files, List.of("compose.yaml"), List.of(), List.of(), List.of(), List.of());
         try (StackApi api = new StackApi(daemon);
-                StackEdit edit = new StackEdit(api, new StackEdit.Request("app", null, project, false), diagnostics)) {
+                StackEdit edit = new StackEdit(api, request, diagnostics)) {
             return edit.plan();
         }
     }

@@ -74,7 +74,7 @@ public final class ComposeHandler {
         StackFiles files = StackEdit.editableFiles(stored);
         StoredSource source = stored != null && files != null
                 ? stored
-                : new StoredSource(0, StackExporter.export(api, stack), List.of(), List.of());
+                : new StoredSource(0, StackExporter.export(api, stack), List.of(), List.of(), List.of());
         return Map.of("Source", JsonEncoder.object(source), "Generated", files == null);
     }
 

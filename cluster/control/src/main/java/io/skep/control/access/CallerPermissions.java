@@ -270,7 +270,7 @@ public final class CallerPermissions {
     }
 
     /** Returns whether a name matches a pattern in which {@code *} matches any characters. */
-    static boolean matches(String pattern, String name) {
+    public static boolean matches(String pattern, String name) {
         List<String> parts = new ArrayList<>();
         for (String part : pattern.split("\\*", -1)) {
             parts.add(Pattern.quote(part));

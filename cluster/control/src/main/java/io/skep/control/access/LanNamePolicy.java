@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Restricts which LAN DNS names an operator's service may use.
  *
- * <p>A name from the label always requires a grant. A service with a published port also gets names derived from its
- * own (see {@code LanDnsZone}); these require a grant only if they would take over a name that resolves to another
- * owner's service.
+ * <p>A new name from the label requires a grant. A service with a published port also gets names derived from its own
+ * (see {@code LanDnsZone}); these require a grant only if they would take over a name that resolves to another owner's
+ * service.
  */
 final class LanNamePolicy {
 
@@ -46,15 +46,16 @@ final class LanNamePolicy {
                 .toList();
     }
 
-    /** Returns why the names in the label are denied, or null. */
+    /** Returns why the names in the label are denied, or null. The spec before the update may keep its own. */
     @Nullable
-    String denial(Map<String, String> labels) {
+    String denial(Map<String, String> labels, ServiceSpec current) {
         String label = labels.getOrDefault(SkepLabel.NAME.key(), "");
         if (rights.allows("name", label)) {
             return null;
         }
         return split(label).stream()
-                .filter(name -> !rights.allows("name", name))
+                .filter(name ->
+                        !rights.allows("name", name) && !labelled(current).contains(name))
                 .findFirst()
                 .map(name -> "it requests the LAN DNS name " + name + " with the label " + SkepLabel.NAME.key()
                         + Grants.hint("name", name))

@@ -2,13 +2,16 @@ package io.skep.control.access;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.common.network.ProxySyntax;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.network.certificate.KeyHolders;
+import io.skep.control.network.proxy.FormerServices;
 import io.skep.control.network.proxy.ProxyLabels;
 import io.skep.control.network.proxy.ProxyResolver;
 import io.skep.control.network.proxy.ProxyRules;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule;
+import io.skep.wire.FormerService;
 import io.skep.wire.HostOptions;
 import io.skep.wire.ProxyRule;
 import io.skep.wire.ProxySettings;
@@ -18,11 +21,12 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateStatus;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restricts the HTTPS names of an operator's service. Each needs a grant, and must not belong to another owner, not
- * even with another path: all paths of a name share their cookies.
+ * Restricts the HTTPS names of an operator's service. A new one needs a grant, and must not belong to another owner,
+ * not even with another path: all paths of a name share their cookies.
  */
 final class ProxyNamePolicy {
     private final ClusterState state;
@@ -52,7 +56,7 @@ final class ProxyNamePolicy {
         for (ProxyRule rule : ProxyRules.of(wanted)) {
             for (String host : rule.getHostsList()) {
                 String lanName = RouteTable.withoutLanDomain(state, host);
-                if (!isGranted(host, lanName)) {
+                if (!isGranted(host, lanName) && !isOwn(spec, host, rule.getPath())) {
                     return "it requests the name " + host + " with the label " + SkepLabel.PROXY_HOST.key()
                             + Grants.hint("name", host);
                 }
@@ -63,6 +67,24 @@ final class ProxyNamePolicy {
             }
         }
         return null;
+    }
+
+    /** Returns whether the spec's app has a route, or had it when one of its services was removed. */
+    private boolean isOwn(ServiceSpec spec, String host, String path) {
+        return Stream.concat(
+                        StackUpdates.services(state, StackUpdates.stackOf(spec.getAnnotations())).stream()
+                                .map(Service::getSpec)
+                                .filter(other ->
+                                        rights.roleFor(other.getAnnotations()).getNumber()
+                                                >= AccessRule.Role.OPERATOR_VALUE),
+                        FormerServices.of(state, spec).stream()
+                                .filter(FormerService::getRemoved)
+                                .map(FormerService::getSpec)
+                                .filter(former -> FormerServices.servesSameData(spec, former)
+                                        || former.getAnnotations()
+                                                .getName()
+                                                .equals(spec.getAnnotations().getName())))
+                .anyMatch(own -> ProxyRules.has(own.getProxy(), host, path));
     }
 
     private static boolean overlaps(List<String> hosts, String host) {

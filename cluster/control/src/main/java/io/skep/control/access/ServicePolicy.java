@@ -166,8 +166,8 @@ final class ServicePolicy {
         List<HostOptions.BoundPort> hadBound = had.getHostOptions().getBoundPortsList();
         return first(
                 unknown(spec, SERVICE_FIELDS),
-                names.denial(spec.getAnnotations().getLabelsMap()),
-                names.denial(container.getLabelsMap()),
+                names.denial(spec.getAnnotations().getLabelsMap(), before),
+                names.denial(container.getLabelsMap(), before),
                 denial(spec.getTask(), spec.getAnnotations()),
                 HostOptionPolicy.denial(rights, options),
                 new ProxyNamePolicy(state, rights).keyDenial(options),

@@ -4,7 +4,9 @@ import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
+import io.skep.wire.DataUse;
 import io.skep.wire.Network;
+import io.skep.wire.VolumeRecord;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -61,12 +63,26 @@ final class StackNames {
                         state.secrets().values().stream()
                                 .map(each -> each.getSpec().getAnnotations()),
                         state.configs().values().stream()
-                                .map(each -> each.getSpec().getAnnotations()))
+                                .map(each -> each.getSpec().getAnnotations()),
+                        withData(state)
+                                .map(stack -> Annotations.newBuilder()
+                                        .putLabels(StackLabels.NAMESPACE, stack)
+                                        .build()))
                 .flatMap(annotations -> annotations)
                 .filter(annotations -> wanted.test(of(annotations)))
                 .filter(annotations -> rights.roleFor(annotations).getNumber() < Role.OPERATOR_VALUE)
                 .map(StackNames::of)
                 .findFirst()
                 .orElse(null);
+    }
+
+    /** A removed stack keeps its names for as long as it has data. */
+    private static Stream<String> withData(ClusterState state) {
+        return Stream.concat(
+                        state.volumes().values().stream().map(VolumeRecord::getStack),
+                        state.dataRecords().values().stream()
+                                .flatMap(data -> data.getUsesList().stream())
+                                .map(DataUse::getStack))
+                .distinct();
     }
 }

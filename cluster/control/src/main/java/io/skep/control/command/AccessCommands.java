@@ -102,9 +102,10 @@ final class AccessCommands {
     static AccessRule validatedRole(AccessRule role) {
         if (role.getRole() != AccessRule.Role.NONE) {
             check(role);
-        } else if (role.getStacksCount() + role.getAllowedCount() > 0) {
-            throw invalid("the guest role cannot have a scope or --allow values;"
-                    + " each app names its users in its login label");
+        } else if (role.getAllowedCount() > 0) {
+            throw invalid("the guest role cannot have --allow values; omit them, or choose another role");
+        } else {
+            check(role.toBuilder().setRole(AccessRule.Role.VIEWER).build());
         }
         return role.toBuilder()
                 .clearAllowed()

@@ -89,6 +89,12 @@ public final class CommandHandler {
      * @throws CommandException if the command is rejected; the caller rolls the transaction back
      */
     public CommandResult handle(Transaction transaction, Instant now, Command command) {
+        CommandWidenings.requireAdministrator(
+                transaction.state(), now, command, (scratch, whole) -> handleForDryRun(scratch, now, whole));
+        return handleAdmitted(transaction, now, command);
+    }
+
+    private CommandResult handleAdmitted(Transaction transaction, Instant now, Command command) {
         ClusterState before = transaction.state();
         CommandResult result = execute(transaction, now, command, false);
         directChanges.record(transaction, now, before, command, result);
@@ -127,7 +133,8 @@ public final class CommandHandler {
             case REMOVE_SERVICE -> services.remove(transaction, command.getRemoveService());
             case CHANGE_SERVICE_STATE -> ServiceStateCommands.change(transaction, now, command.getChangeServiceState());
             case CHANGE_SERVICES ->
-                ServiceGroupCommands.change(transaction, now, command, single -> handle(transaction, now, single));
+                ServiceGroupCommands.change(
+                        transaction, now, command, single -> handleAdmitted(transaction, now, single));
             case RUN_JOB -> JobCommands.run(transaction, now, command.getRunJob());
             case UPDATE_NODE -> nodes.update(transaction, command.getUpdateNode());
             case REMOVE_NODE -> nodes.remove(transaction, now, command.getRemoveNode());

@@ -74,10 +74,12 @@ final class DashboardLoginCommands {
         UserLogins logins = new UserLogins(transaction, now);
         logins.removeExpiredInvitations();
         logins.forgetRole(login.getUser());
-        put(stored.clearAllowed()
+        logins.put(stored.clearAllowed()
                 .addAllAllowed(allowed)
+                .setLimitsApps(!logins.opensAllApps(login.getUser()))
                 .setInvitation(token(
-                        login.getInvitation().getHash(), invite.getLifetime().getSeconds())));
+                        login.getInvitation().getHash(), invite.getLifetime().getSeconds()))
+                .build());
     }
 
     private void addToken(DashboardLogin login) {

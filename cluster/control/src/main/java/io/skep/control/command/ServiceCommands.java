@@ -22,6 +22,8 @@ import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.network.alias.ServiceAliases;
 import io.skep.control.network.allocator.FixedAddresses;
+import io.skep.control.network.exposure.Successions;
+import io.skep.control.network.proxy.FormerServices;
 import io.skep.control.network.proxy.ProbeLabel;
 import io.skep.control.network.proxy.ProxyResolver;
 import io.skep.control.service.dependency.DependencyGraph;
@@ -84,7 +86,9 @@ final class ServiceCommands {
         }
         ComposeProjectRule.check(state, service.build());
         ProtectionCommands.followLabel(transaction, ServiceSpec.getDefaultInstance(), spec);
-        return CommandResults.of(transaction.put(Kind.SERVICE, withLabelsApplied(state, null, service.build())));
+        Service created = transaction.put(Kind.SERVICE, withLabelsApplied(state, null, service.build()));
+        Successions.record(transaction, null, created);
+        return CommandResults.of(created);
     }
 
     CommandResult update(Transaction transaction, Instant now, UpdateServiceRequest request) {
@@ -116,6 +120,7 @@ final class ServiceCommands {
         TaskLimit.check(state, service.getSpec(), updated.getSpec());
         updated = ImageVolumeTargets.remembered(state, service, withLabelsApplied(state, service, updated));
         Lookups.requireVersion(Kind.SERVICE, service, true, request.getServiceVersion());
+        Successions.record(transaction, service, updated);
         return CommandResults.of(transaction.put(Kind.SERVICE, updated));
     }
 
@@ -195,6 +200,7 @@ final class ServiceCommands {
     CommandResult remove(Transaction transaction, RemoveServiceRequest request) {
         Service service = Lookups.require(transaction.state(), Kind.SERVICE, request.getServiceId());
         transaction.remove(Kind.SERVICE, service.getId());
+        FormerServices.removed(transaction, service.getSpec());
         return CommandResults.ofId(service.getId());
     }
 

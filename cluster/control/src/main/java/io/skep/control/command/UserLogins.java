@@ -4,13 +4,17 @@ import com.google.protobuf.Message;
 import io.skep.common.text.ControlCharacters;
 import io.skep.control.access.login.DashboardLogins;
 import io.skep.control.access.login.Person;
+import io.skep.control.access.login.UserApps;
 import io.skep.control.access.login.UserCredential;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.OlderNodes;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
+import io.skep.wire.Cluster;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.ImageWatch;
@@ -192,8 +196,21 @@ final class UserLogins {
                 .toList();
     }
 
-    private void put(DashboardLogin login) {
+    void put(DashboardLogin login) {
+        if (UserApps.isLimited(login)) {
+            Cluster cluster = Lookups.requireCluster(transaction.state());
+            Cluster raised = OlderNodes.withCurrentLevel(transaction.state(), cluster, "a user with only some apps");
+            if (!raised.equals(cluster)) {
+                transaction.put(Kind.CLUSTER, raised);
+            }
+        }
         transaction.put(Kind.DASHBOARD_LOGIN, login);
+    }
+
+    /** Returns whether a user's passkeys open apps outside their stacks, which a further one then does too. */
+    boolean opensAllApps(String user) {
+        return of(user).stream()
+                .anyMatch(login -> login.hasPasskey() && login.getStacksCount() > 0 && !UserApps.isLimited(login));
     }
 
     private void delete(DashboardLogin login) {

@@ -403,6 +403,10 @@ public final class ProjectBackups {
                     .getProjectNamesBuilder()
                     .addStored(stored);
         }
+        // Its logins and public names go with it.
+        Stream.concat(from.getProjectNames().getFormerList().stream(), from.getProjectNames().getClaimsList().stream())
+                .filter(claim -> claim.getProject().equals(project))
+                .forEach(to.getProjectNamesBuilder()::addFormer);
         from.getProjectNames().getProbesMap().forEach((service, probe) -> {
             if (service.startsWith(project + "/")) {
                 left.getProjectNamesBuilder().removeProbes(service);

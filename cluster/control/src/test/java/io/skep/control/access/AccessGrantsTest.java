@@ -24,6 +24,7 @@ import io.skep.wire.PortConfig;
 import io.skep.wire.Registry;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.VolumeRecord;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -351,6 +352,19 @@ class AccessGrantsTest {
         }
         assertThat(create(plain)).isNull();
         assertThat(create(shipped)).contains("it mounts shipped files, which requires the operator role");
+    }
+
+    @Test
+    void aRemovedStackKeepsItsVolumes() {
+        assertThat(create(volume("shop_eu_data"))).isNull();
+        leader.change(transaction -> transaction.put(
+                Kind.VOLUME,
+                VolumeRecord.newBuilder()
+                        .setName("shop_eu_data")
+                        .setStack("shop_eu")
+                        .build()));
+
+        assertThat(create(volume("shop_eu_data"))).contains("does not belong to the service's stack");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
 import io.skep.control.access.login.DashboardLogins;
 import io.skep.control.access.login.Person;
+import io.skep.control.access.login.UserApps;
 import io.skep.control.access.login.UserCredential;
 import io.skep.control.deployment.follow.FollowStatus;
 import io.skep.store.Kind;
@@ -19,6 +20,7 @@ import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.Passkey;
+import io.skep.wire.ProxyRoute;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateDashboardLogins;
 import java.time.Duration;
@@ -89,6 +91,47 @@ class UserLoginsTest {
 
     private String refusal(Command.Builder command) {
         return requireNonNull(leader.attempt(command).error()).text();
+    }
+
+    @Test
+    void aPasskeyOpensOnlyTheAppsOfItsInvitation() {
+        addPasskey("phone", role(Role.NONE, "photos", "nas.home"));
+        assertThat(admitted("photos", "p.home")).isEmpty();
+        assertThat(admitted("", "nas.home")).isEmpty();
+        assertThat(admitted("notes", "n.home")).containsExactly("!");
+        addPasskey("other", role(Role.ADMIN).toBuilder().setSubject("anna").build());
+        assertThat(admitted("notes", "n.home")).containsExactly("anna");
+        assertThat(ben().defaultRole()).isEqualTo(role(Role.NONE, "nas.home", "photos"));
+
+        leader.run(access(change -> change.setRemoveUser("ben")));
+        addPasskey("successor", role(Role.VIEWER, "notes"));
+        assertThat(admitted("photos", "p.home", "ben")).containsExactly("!");
+        assertThat(admitted("notes", "n.home", "ben")).containsExactly("ben");
+    }
+
+    @Test
+    void aUserFromBeforeTheUpgradeKeepsAllApps() {
+        addPasskey("phone", role(Role.OPERATOR, "blog"));
+        leader.change(transaction -> transaction.put(
+                Kind.DASHBOARD_LOGIN,
+                requireNonNull(leader.state().dashboardLogins().get("phone")).toBuilder()
+                        .clearLimitsApps()
+                        .build()));
+        addPasskey("laptop", role(Role.OPERATOR, "blog"));
+        leader.run(access(change -> change.setRemoveUser("phone")));
+
+        assertThat(admitted("notes", "n.home")).isEmpty();
+    }
+
+    /** Returns the users that the proxies get for a route of a project or a device; none for all. */
+    private List<String> admitted(String project, String host, String... listed) {
+        ProxyRoute.Builder route = ProxyRoute.newBuilder().setHost(host);
+        route.getOptionsBuilder().getLoginBuilder().addAllUsers(List.of(listed));
+        if (!project.isEmpty()) {
+            route.getProjectBuilder().setProject(project);
+        }
+        new UserApps(leader.state()).restrict(route);
+        return route.getOptions().getLogin().getUsersList();
     }
 
     @Test
@@ -205,8 +248,9 @@ class UserLoginsTest {
                             .setCaller(caller)))
                     .startsWith("this change would lock you out");
         }
-        assertThat(refusal(access(change -> change.setSetRole(role(Role.NONE, "blog")))))
-                .startsWith("the guest role cannot have a scope");
+        assertThat(refusal(access(
+                        change -> change.setSetRole(role(Role.NONE).toBuilder().addAllowed("port:80")))))
+                .startsWith("the guest role cannot have --allow values");
         assertThat(refusal(access(change -> change.getSetRoleBuilder().setSubject("Ben"))))
                 .startsWith("user Ben not found (did you mean ben?)");
         assertThat(ben().roles()).containsExactly(role(Role.ADMIN));

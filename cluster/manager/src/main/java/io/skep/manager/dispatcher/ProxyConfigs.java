@@ -3,11 +3,13 @@ package io.skep.manager.dispatcher;
 import io.skep.common.label.StackLabels;
 import io.skep.control.access.login.AppLogins;
 import io.skep.control.access.login.DashboardBackends;
+import io.skep.control.access.login.UserApps;
 import io.skep.control.deployment.isolation.StackIsolation;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.certificate.CertificateSources;
 import io.skep.control.network.certificate.ServedCertificates;
 import io.skep.control.network.proxy.HostBackends;
+import io.skep.control.network.proxy.MovingPaths;
 import io.skep.control.network.proxy.RouteProbes;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
@@ -90,7 +92,7 @@ final class ProxyConfigs {
         RouteTable routes = RouteTable.of(state);
         ProxyConfig.Builder config = ProxyConfig.newBuilder()
                 .setSettings(RouteTable.settings(state))
-                .addAllRoutes(routes.routes())
+                .addAllRoutes(MovingPaths.addTo(state, routes.routes()))
                 .setLogins(AppLogins.of(state, routes))
                 .addAllCertificates(ServedCertificates.of(state, routes))
                 .addAllLocalNames(LocalProxyNames.all(state, routes))
@@ -99,6 +101,7 @@ final class ProxyConfigs {
         CertificateSources.privateCa(state).ifPresent(root -> config.setRootPemBytes(root.getCertificate()));
         config.setProbeKey(RouteProbes.key(state));
         Map<String, Map<String, RouteProbe>> probes = new HashMap<>();
+        UserApps apps = new UserApps(state);
         for (ProxyRoute.Builder route : config.getRoutesBuilderList()) {
             Service service = state.services().get(route.getServiceId());
             RouteProbe probe = probes.computeIfAbsent(
@@ -111,7 +114,8 @@ final class ProxyConfigs {
             if (service != null) {
                 route.setStack(service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""));
             }
-            route.setMaintenance(StackIsolation.isInMaintenance(state, route.getServiceId()));
+            route.setMaintenance(route.getMaintenance() || StackIsolation.isInMaintenance(state, route.getServiceId()));
+            apps.restrict(route);
             if (isOnHost(route)) {
                 route.addAllAddresses(HostBackends.addresses(state, route.getServiceId()));
             }

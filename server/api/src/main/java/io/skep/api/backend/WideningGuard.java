@@ -4,20 +4,15 @@ import io.skep.api.http.Call;
 import io.skep.apitypes.ApiException;
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.WideningHeader;
-import io.skep.control.model.StackUpdates;
-import io.skep.control.network.exposure.ExposureDiff;
+import io.skep.control.command.CommandWidenings;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.DryRun;
 import io.skep.operations.ClusterProvider;
 import io.skep.store.ClusterState;
-import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
-import io.skep.wire.Service;
-import io.skep.wire.StackUpdate;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,53 +42,16 @@ public final class WideningGuard {
         return new Executed(result, warnings);
     }
 
+    /** The endpoints have just read the state, so it is current. */
     private static List<String> widenings(ClusterAccess cluster, Command command) {
-        if (!mayWiden(cluster.localState(), command)) {
+        ClusterState visible = cluster.localState();
+        // The leader refuses any other caller's widening, so there is nothing to ask.
+        if (!visible.dashboardLogins().isUnfiltered() || !CommandWidenings.arePossible(visible, command)) {
             return List.of();
         }
         DryRun run = cluster.dryRun(cluster.now());
         ClusterState before = run.state();
-        Command.Builder whole = command.toBuilder();
-        if (command.hasChangeServices()) {
-            whole.getChangeServicesBuilder().setAtOnce(true);
-        }
-        String id = run.execute(whole.build()).getId();
-        if (!command.hasChangeStackUpdate()) {
-            return run.exposure().warnings();
-        }
-        // A deployment applies its specs later.
-        StackUpdate update = run.state().stackUpdates().get(id);
-        return update == null || before.stackUpdates().get(id) != null ? List.of() : update.getWideningsList();
-    }
-
-    /** Spares most services the dry run. Their endpoints have just read the state, so it is current. */
-    private static boolean mayWiden(ClusterState state, Command command) {
-        ChangeStackUpdate change = command.getChangeStackUpdate();
-        return switch (command.getKindCase()) {
-            case CREATE_SERVICE ->
-                ExposureDiff.concerns(command.getCreateService().getSpec());
-            case UPDATE_SERVICE ->
-                ExposureDiff.concerns(command.getUpdateService().getSpec())
-                        || concerns(state, command.getUpdateService().getServiceId());
-            case REMOVE_SERVICE -> concerns(state, command.getRemoveService().getServiceId());
-            case CHANGE_SERVICE_STATE ->
-                concerns(state, command.getChangeServiceState().getServiceId());
-            case CHANGE_SERVICES ->
-                command.getChangeServices().getServiceIdsList().stream().anyMatch(id -> concerns(state, id));
-            case CHANGE_STACK_UPDATE ->
-                !change.hasStart()
-                        || Stream.concat(
-                                        change.getStart().getServicesList().stream(),
-                                        StackUpdates.services(state, change.getStack()).stream()
-                                                .map(Service::getSpec))
-                                .anyMatch(ExposureDiff::concerns);
-            default -> true;
-        };
-    }
-
-    private static boolean concerns(ClusterState state, String serviceId) {
-        Service service = state.services().get(serviceId);
-        return service != null
-                && (ExposureDiff.concerns(service.getSpec()) || ExposureDiff.concerns(service.getPreviousSpec()));
+        CommandResult result = run.execute(CommandWidenings.atOnce(command));
+        return CommandWidenings.of(before, run.state(), command, result);
     }
 }

@@ -84,7 +84,7 @@ public final class ServiceJson {
         }
     }
 
-    private static void spec(JsonOut out, ServiceSpec spec) {
+    public static void spec(JsonOut out, ServiceSpec spec) {
         CommonJson.annotations(out, spec.getAnnotations());
         out.object("TaskTemplate", template -> {
             TaskSpecJson.write(template, spec.getTask());

@@ -7,6 +7,7 @@ import io.skep.apitypes.ApiException;
 import io.skep.apitypes.dashboard.AppLoginLink;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.access.login.AppLogins;
+import io.skep.control.access.login.UserApps;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.ProxyLogins;
@@ -43,6 +44,13 @@ final class AppHandoff {
         }
         RouteTable routes = RouteTable.of(cluster);
         ProxyRoute route = routeFor(routes, host, session.user());
+        UserApps apps = new UserApps(cluster);
+        if (AppLogins.routesFor(routes, host).stream().noneMatch(each -> apps.admits(each, session.user()))) {
+            throw new ApiException(
+                    403,
+                    "access denied: " + session.user() + " was not invited to " + host
+                            + "; an administrator can add it with \"skep user role\"");
+        }
         ProxyLogins.Session signer = AppLogins.session(session.site(), session.tokenHash());
         long expiry = now.plus(LIFETIME).getEpochSecond();
         String code = signer.getId() + "." + expiry + "."
@@ -58,7 +66,7 @@ final class AppHandoff {
             throw new ApiException(404, "no app with a login has the name \"" + host + "\"; see \"skep proxy status\"");
         }
         return candidates.stream()
-                .filter(route -> AppLogins.admits(route, user))
+                .filter(route -> AppLogins.lists(route, user))
                 .min(Comparator.comparing(ProxyRoute::getLanOnly))
                 .orElseThrow(() -> new ApiException(
                         403,

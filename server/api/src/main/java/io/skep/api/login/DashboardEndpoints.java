@@ -152,15 +152,25 @@ public final class DashboardEndpoints {
     }
 
     private AccessRule roleOf(ClusterState state, InvitationRequest in) {
-        AccessRule given = AccessRule.newBuilder()
-                .setRole(in.role() != null ? RoleJson.readWithGuest(in.role()) : Role.VIEWER)
-                .addAllStacks(in.stacks())
-                .build();
-        return in.role() == null && in.stacks().isEmpty() && in.allowed().isEmpty()
-                ? Person.find(state, clusterProvider.cluster().now(), in.user())
-                        .map(Person::defaultRole)
-                        .orElse(given)
-                : given;
+        Optional<Person> known = Person.find(state, clusterProvider.cluster().now(), in.user());
+        if (known.isPresent()
+                && in.role() == null
+                && in.stacks().isEmpty()
+                && in.allowed().isEmpty()
+                && !in.allApps()) {
+            return known.get().defaultRole();
+        }
+        Role role = in.role() != null ? RoleJson.readWithGuest(in.role()) : Role.NONE;
+        boolean hasAllApps = role == Role.ADMIN
+                || known.stream()
+                        .flatMap(person -> person.roles().stream())
+                        .anyMatch(each -> each.getRole() == role && each.getStacksCount() == 0);
+        if (in.allApps() && !in.stacks().isEmpty()) {
+            throw new ApiException(400, "conflicting options: name some apps, or all");
+        } else if (in.stacks().isEmpty() && !in.allApps() && !hasAllApps) {
+            throw new ApiException(400, "the invitation names no app; add --app NAME for each, or --all-apps");
+        }
+        return AccessRule.newBuilder().setRole(role).addAllStacks(in.stacks()).build();
     }
 
     private static Duration lifetime(@Nullable Long nanos, Duration byDefault) {

@@ -18,13 +18,14 @@ import io.skep.apitypes.dashboard.SessionReference;
 import io.skep.apitypes.dashboard.SessionUser;
 import io.skep.apitypes.dashboard.StartedSession;
 import io.skep.common.network.ProxySyntax;
-import io.skep.control.access.login.AppLogins;
 import io.skep.control.access.login.DashboardLogins;
 import io.skep.control.access.login.DashboardSite;
+import io.skep.control.access.login.UserApps;
 import io.skep.control.model.CommandException;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.operations.ClusterProvider;
+import io.skep.store.ClusterState;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.UpdateDashboardLogins;
@@ -209,9 +210,11 @@ public final class SessionEndpoints {
 
     /** Describes a session's user, with the apps that admit them. */
     private SessionUser self(BrowserSession session) {
-        RouteTable routes = RouteTable.of(clusterProvider.cluster().localState());
+        ClusterState state = clusterProvider.cluster().localState();
+        RouteTable routes = RouteTable.of(state);
+        UserApps allowed = new UserApps(state);
         List<String> apps = routes.routes().stream()
-                .filter(route -> AppLogins.admits(route, session.user()) && ProxySyntax.isHost(route.getHost()))
+                .filter(route -> allowed.admits(route, session.user()) && ProxySyntax.isHost(route.getHost()))
                 .map(routes::url)
                 .toList();
         return new SessionUser(session.user(), session.isGuest(), apps);

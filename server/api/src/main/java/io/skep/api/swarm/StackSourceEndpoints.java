@@ -3,6 +3,7 @@ package io.skep.api.swarm;
 import com.google.protobuf.ByteString;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
+import io.skep.api.json.ServiceJson;
 import io.skep.api.source.OperatorFiles;
 import io.skep.apitypes.ApiException;
 import io.skep.apitypes.None;
@@ -72,7 +73,7 @@ public final class StackSourceEndpoints {
                 ? StackSources.latest(state, stack, history)
                 : StackSources.of(state, stack, history, number);
         if (source == null) {
-            return new StoredSource(number, null, List.of(), List.of());
+            return new StoredSource(number, null, List.of(), List.of(), List.of());
         }
         return new StoredSource(
                 number,
@@ -82,6 +83,9 @@ public final class StackSourceEndpoints {
                         .toList(),
                 StackSources.otherChanges(history, source, number).stream()
                         .map(entry -> StackUpdateEndpoints.describe(state, entry, null, null))
+                        .toList(),
+                source.getRemoval().getSpecsList().stream()
+                        .map(spec -> JsonOut.document(out -> ServiceJson.spec(out, spec)))
                         .toList());
     }
 

@@ -150,7 +150,7 @@ class DashboardSessionsTest {
 
     @Test
     void theSocketHasNoPermissionsWithoutASession() throws Exception {
-        invite("{'User': 'anna'}");
+        invite("{'User': 'anna', 'Role': 'viewer', 'AllApps': true}");
         send(connect(), "GET /services", "", 404);
         send(attach("", 401), "GET /services", "", 404);
         send(attach(device.invitation, 401), "GET /services", "", 404);
@@ -159,8 +159,8 @@ class DashboardSessionsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            {'User': 'anna'}                                         | 403 | 403
-            {'User': 'anna', 'Role': 'operator'}                     | 201 | 403
+            {'User': 'anna', 'Role': 'viewer', 'AllApps': true}                                         | 403 | 403
+            {'User': 'anna', 'AllApps': true, 'Role': 'operator'}                     | 201 | 403
             {'User': 'anna', 'Role': 'operator', 'Stacks': ['blog']} | 403 | 403
             {'User': 'anna', 'Role': 'admin'}                        | 201 | 201
             """)
@@ -170,12 +170,12 @@ class DashboardSessionsTest {
         send(connection, "GET /services", "", 200);
         send(connection, "POST /secrets/create", SECRET, secretStatus);
         assertThat(audit.getLast()).contains("dashboard:anna", CLIENT, "shop_key");
-        send(connection, "POST /skep/dashboard/logins", "{'User': 'ben'}", invitationStatus);
+        send(connection, "POST /skep/dashboard/logins", "{'User': 'ben', 'AllApps': true}", invitationStatus);
     }
 
     @Test
     void theLeaderChecksTheRoleAndTheRevocation() throws Exception {
-        invite("{'User': 'anna'}");
+        invite("{'User': 'anna', 'Role': 'viewer', 'AllApps': true}");
         logIn("register", 200);
         Command.Builder command = Command.newBuilder()
                 .setCaller(DashboardLogins.caller(stored()))
@@ -191,7 +191,7 @@ class DashboardSessionsTest {
 
     @Test
     void anInvitationWorksOnceAndNoTokenIsStored() throws Exception {
-        invite("{'User': 'anna', 'SessionLifetime': 60000000000}");
+        invite("{'User': 'anna', 'Role': 'viewer', 'AllApps': true, 'SessionLifetime': 60000000000}");
         String invited = stored().toString();
         String token = logIn("register", 200);
         logIn("register", 403);
@@ -202,7 +202,8 @@ class DashboardSessionsTest {
 
     @Test
     void useExtendsNoSessionBeyondItsMaximum() throws Exception {
-        invite("{'User': 'anna', 'SessionLifetime': 600000000000, 'SessionMax': 900000000000}");
+        invite(
+                "{'User': 'anna', 'Role': 'viewer', 'AllApps': true, 'SessionLifetime': 600000000000, 'SessionMax': 900000000000}");
         logIn("register", 200);
         Instant login = Times.of(stored().getLastLoginAt());
         Instant start = login.truncatedTo(ChronoUnit.SECONDS);
@@ -216,7 +217,7 @@ class DashboardSessionsTest {
 
     @Test
     void aMaximumBelowTheLifetimeEndsTheDashboardsSessionToo() throws Exception {
-        invite("{'User': 'anna', 'SessionMax': 60000000000}");
+        invite("{'User': 'anna', 'Role': 'viewer', 'AllApps': true, 'SessionMax': 60000000000}");
         logIn("register", 200);
         Instant login = Times.of(stored().getLastLoginAt());
         reportUse(login.plusSeconds(30), login.plusSeconds(30));
@@ -226,7 +227,7 @@ class DashboardSessionsTest {
 
     @Test
     void useExtendsASessionOnlyForAppsAndRevivesNone() throws Exception {
-        invite("{'User': 'anna', 'SessionLifetime': 600000000000}");
+        invite("{'User': 'anna', 'Role': 'viewer', 'AllApps': true, 'SessionLifetime': 600000000000}");
         String token = logIn("register", 200);
         Instant start = cluster.now().truncatedTo(ChronoUnit.SECONDS);
         reportUse(start.plusSeconds(100), start.plusSeconds(200));
@@ -261,12 +262,12 @@ class DashboardSessionsTest {
 
     @Test
     void anExpiredInvitationIsRejectedAndLaterRemoved() throws Exception {
-        invite("{'User': 'anna'}");
+        invite("{'User': 'anna', 'Role': 'viewer', 'AllApps': true}");
         changeStored(login -> login.getInvitationBuilder().setExpiresAt(Times.of(cluster.now())));
         logIn("register", 403);
         assertThat(send(administrator, "GET /skep/dashboard", "", 200).list("Logins"))
                 .isEmpty();
-        invite("{'User': 'ben'}");
+        invite("{'User': 'ben', 'Role': 'viewer', 'AllApps': true}");
         assertThat(cluster.localState().dashboardLogins().values())
                 .filteredOn(DashboardLogin::hasInvitation)
                 .map(DashboardLogin::getUser)
@@ -275,8 +276,9 @@ class DashboardSessionsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            {'User': 'anna', 'Role': 'guest'}                        | guest []
+            {'User': 'anna', 'AllApps': true, 'Role': 'guest'}                        | guest []
             {'User': 'anna', 'Role': 'operator', 'Stacks': ['blog']} | viewer [blog]
+            {'User': 'anna', 'Stacks': ['blog']}                     | guest [blog]
             {'User': 'anna', 'Role': 'admin'}                        | viewer []
             """)
     void anInvitationWithoutARoleExceedsNeitherTheUserNorAViewer(String first, String second) throws IOException {
@@ -305,7 +307,7 @@ class DashboardSessionsTest {
 
     @Test
     void aCounterMustIncreaseUnlessItStaysZero() throws Exception {
-        invite("{'User': 'anna'}");
+        invite("{'User': 'anna', 'Role': 'viewer', 'AllApps': true}");
         logIn("register", 200);
         logIn("passkey", 200);
         device.counter = 5;
@@ -348,13 +350,14 @@ class DashboardSessionsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            {'User': 'group:a'}                                | invalid user name
+            {'User': 'group:a', 'AllApps': true}                                | invalid user name
+            {'User': 'a', 'Role': 'viewer'}                    | the invitation names no app
             {'User': 'a', 'Role': 'root'}                      | invalid role
             {'User': 'a', 'Role': 'admin', 'Stacks': ['shop']} | the admin role cannot have a scope
-            {'User': 'a', 'Allowed': ['all']}                  | invalid --allow value
-            {'User': 'a', 'SessionLifetime': -1}               | invalid session lifetime: expected 1 second to 90 days
-            {'User': 'a', 'SessionMax': 0}                     | invalid maximum session lifetime: expected 1 second to 365 days
-            {'User': 'a', 'InvitationLifetime': 700000000000000} | invalid invitation lifetime: expected 1 second to 7 days
+            {'User': 'a', 'AllApps': true, 'Role': 'operator', 'Allowed': ['all']}                  | invalid --allow value
+            {'User': 'a', 'AllApps': true, 'SessionLifetime': -1}               | invalid session lifetime: expected 1 second to 90 days
+            {'User': 'a', 'AllApps': true, 'SessionMax': 0}                     | invalid maximum session lifetime: expected 1 second to 365 days
+            {'User': 'a', 'AllApps': true, 'InvitationLifetime': 700000000000000} | invalid invitation lifetime: expected 1 second to 7 days
             """)
     void rejectsInvalidInvitations(String json, String message) throws IOException {
         assertThat(send(administrator, "POST /skep/dashboard/logins", json, 400).text("message"))

@@ -460,7 +460,8 @@ class AppActionsTest {
         deploy("blog", 1);
         String running = container(manager, "blog");
         try (Browser other = PasskeyLogin.browser(cluster, manager.address())) {
-            PasskeyLogin.accept(other, PasskeyLogin.invite(manager, "reader", "--role=viewer"), "dashboard:reader");
+            PasskeyLogin.accept(
+                    other, PasskeyLogin.invite(manager, "reader", "--role=viewer", "--all-apps"), "dashboard:reader");
             assertThat(run(other, "stop -p blog")).contains("access denied");
             assertThat(run(other, "stack rollback blog")).contains("access denied");
             assertThat(run(other, "volume release blog_data")).contains("access denied");

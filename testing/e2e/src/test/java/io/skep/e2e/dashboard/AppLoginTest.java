@@ -69,6 +69,8 @@ class AppLoginTest {
                 Browser guest = PasskeyLogin.browser(cluster, manager.address())) {
             PasskeyLogin.accept(owner, PasskeyLogin.invite(manager, "ben", "--role=admin"), "as dashboard:ben");
             PasskeyLogin.accept(guest, inviteAnna(owner), "Logged in as anna");
+            manager.skep("proxy", "route", "add", "nas.home", "http://" + manager.address() + ":8099", "--login=all")
+                    .expect();
             guestHasOnlyHerApps(guest);
 
             guest.open(PHOTOS + "/album?q=a%20b&c=d+e");
@@ -82,6 +84,8 @@ class AppLoginTest {
             for (String credential : List.of(cookie, token, password)) {
                 opensOnlyItsRoute(cluster, credential);
             }
+            guest.open("https://nas.home");
+            guest.awaitText("anna was not invited to nas.home");
             assertThat(get(cluster, PHOTOS, token, "-uanna:of-the-app")).contains("authorization: Basic");
             assertThat(get(cluster, PHOTOS, cookie)).containsPattern("(?m)^cookie: a=1; b=2$");
             assertThat(get(cluster, "https://open.apps.home", "-HRemote-User: ben"))
@@ -131,6 +135,8 @@ class AppLoginTest {
         owner.press("Users");
         owner.press("Invite");
         owner.fill("Name", "anna");
+        owner.fill("Apps", "photos");
+        owner.awaitText("It applies to photos.");
         owner.press("Invite");
         owner.awaitText("Invitation for anna", "invitation as guest");
         owner.emulate(360, 740, "light");
@@ -197,7 +203,7 @@ class AppLoginTest {
                 .contains(UNAUTHORIZED);
 
         try (Browser browser = PasskeyLogin.browser(cluster, manager.address())) {
-            PasskeyLogin.accept(browser, PasskeyLogin.invite(manager, "anna", "--role=guest"), "Logged in as anna");
+            PasskeyLogin.accept(browser, PasskeyLogin.invite(manager, "anna", "--all-apps"), "Logged in as anna");
             String token = token(cluster, "anna");
             lab.host(2).kill();
             manager.docker("node", "ls").expectFailure();

@@ -65,7 +65,8 @@ class DashboardLoginFaultsTest {
             deploysAStack(manager, browser);
             siblingSiteCannotUseTheSession(cluster, browser);
             revocationClosesAShell(manager, browser);
-            PasskeyLogin.accept(browser, PasskeyLogin.invite(manager, "carl"), "dashboard:carl");
+            PasskeyLogin.accept(
+                    browser, PasskeyLogin.invite(manager, "carl", "--role=viewer", "--all-apps"), "dashboard:carl");
             sessionSurvivesFailures(browser);
         }
         Await.untilPrints(

@@ -233,7 +233,7 @@ class EditorTest {
         String invalid = "services: [\n" + "# A line of a large file\n".repeat(36_000);
         Browser user = PasskeyLogin.browser(cluster, manager.address());
         started.add(user);
-        PasskeyLogin.accept(user, PasskeyLogin.invite(manager, "ben", "--role=viewer"), "dashboard:ben");
+        PasskeyLogin.accept(user, PasskeyLogin.invite(manager, "ben", "--role=viewer", "--all-apps"), "dashboard:ben");
         assertThat((List<?>) user.run(PLAN, "large", invalid))
                 .hasSize(3)
                 .allSatisfy(response -> assertThat(response).asString().startsWith("access denied"));
@@ -251,14 +251,25 @@ class EditorTest {
         deploy("diary");
         manager.docker("exec", "diary_web.1", "sh", "-c", "echo row >/data/rows")
                 .expect();
+        manager.skep(
+                        "service",
+                        "update",
+                        "--label-add=io.skep.proxy.host=diary.home",
+                        "--label-add=io.skep.proxy.port=80",
+                        "--label-add=io.skep.proxy.login=anna",
+                        "--env-add=LATER=1",
+                        "diary_web")
+                .expect();
         remove("diary");
         audit.check("removed-apps");
         owner.press("Deploy again");
         owner.awaitText("Deploy diary again");
         deploy("diary");
-        assertThat(manager.docker("exec", "diary_web.1", "sh", "-c", "echo $PASSWORD $(cat /data/rows)")
+        assertThat(manager.docker("exec", "diary_web.1", "sh", "-c", "echo $PASSWORD $LATER $(cat /data/rows)")
                         .expect())
-                .isEqualTo(SECRET + " row");
+                .isEqualTo(SECRET + " 1 row");
+        assertThat(manager.skep("proxy", "status").expect())
+                .containsPattern("https://diary.home +user anna on the LAN");
 
         remove("diary");
         owner.press("Deploy again");

@@ -79,6 +79,7 @@ class FirstInvitationTest {
     private static void inviteWithQrCodes(Browser browser) throws IOException {
         List.of("Settings", "Users", "Invite").forEach(browser::press);
         browser.fill("Name", "ben");
+        browser.fill("Apps", "all");
         browser.press("Invite");
         browser.awaitText("Invitation for ben");
         Await.untilEquals(

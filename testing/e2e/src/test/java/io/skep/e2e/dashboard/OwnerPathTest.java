@@ -110,7 +110,7 @@ class OwnerPathTest {
         started.add(notifications);
         cluster.awaitResponse(manager.address(), PasskeyLogin.ORIGIN + "/login.html", "<title>Log in");
         owner = logIn("anna", "--role=admin");
-        viewer = logIn("ben", "--role=viewer");
+        viewer = logIn("ben", "--role=viewer", "--all-apps");
         operator = logIn("carl", "--role=operator", "--stack=shop");
     }
 

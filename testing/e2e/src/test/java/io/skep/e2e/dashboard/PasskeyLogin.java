@@ -33,7 +33,7 @@ public final class PasskeyLogin {
         cluster.curl(address, ORIGIN).expect();
         try (Browser browser = browser(cluster, address)) {
             cluster.awaitResponse(address, ORIGIN + "/login.html", "<title>Log in");
-            accept(browser, invite(manager, "anna"), "as dashboard:anna (viewer)");
+            accept(browser, invite(manager, "anna", "--role=viewer", "--all-apps"), "as dashboard:anna (viewer)");
             submit(browser, "Log out");
             browser.awaitText("Log in to Skep");
             submit(browser, "Log in with a passkey");

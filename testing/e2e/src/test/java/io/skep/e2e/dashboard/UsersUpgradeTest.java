@@ -42,7 +42,7 @@ class UsersUpgradeTest {
         try (Browser owner = PasskeyLogin.browser(cluster, manager.address());
                 Browser ben = PasskeyLogin.browser(cluster, manager.address())) {
             PasskeyLogin.accept(owner, PasskeyLogin.invite(manager, "zoe", "--role=admin"), "as dashboard:zoe");
-            PasskeyLogin.accept(ben, PasskeyLogin.invite(manager, "ben"), "as dashboard:ben (viewer)");
+            PasskeyLogin.accept(ben, PasskeyLogin.invite(manager, "ben", "--role=viewer"), "as dashboard:ben (viewer)");
             skep("user invite carla --role=guest").expect();
             String file = """
                     {"User": "ben", "Role": "operator", "Stacks": ["blog"], "Fingerprint": "%s"}""".formatted("a".repeat(64));

@@ -41,7 +41,7 @@ class WideningAccessTest {
     }
 
     @Test
-    void aTerminalAsksAndAScriptWarns() throws IOException {
+    void aTerminalAsksAndAScriptNeedsAnOption() throws IOException {
         deploy(write("notes", SERVER, "")).expect();
         deploy(write("notes", SERVER, LOGIN)).expect();
         Path file = write("notes", SERVER, "io.skep.login: all");
@@ -70,7 +70,10 @@ class WideningAccessTest {
         Shell.Result docker = manager.docker("service", "rollback", "-d", "notes_web");
         assertThat(docker.expect() + docker.err()).contains(opens("notes"));
         addLogin("notes_web");
-        Shell.Result script = deploy(file);
+        assertThat(deploy(file).expectFailure()).contains(opens("notes"), "use --yes");
+        manager.skep("stack", "rm", "notes").expect();
+        assertThat(deploy(file).expectFailure()).contains(opens("notes"), "use --yes");
+        Shell.Result script = manager.skep("stack", "deploy", "--yes", "--resolve-image=never", "-c", file.toString());
         assertThat(script.expect())
                 .contains("did you mean io.skep.proxy.login?", "despite the label io.skep.login")
                 .doesNotContain(opens("notes"));
@@ -137,8 +140,9 @@ class WideningAccessTest {
 
         String device = "http://" + manager.address() + ":8099";
         manager.skep("proxy", "route", "add", "nas.home", device, "--login=all").expect();
-        assertThat(manager.skep("proxy", "route", "add", "nas.home", device).err())
-                .contains(opens("nas"));
+        assertThat(manager.skep("proxy", "route", "add", "nas.home", device).expectFailure())
+                .contains(opens("nas"), "use --yes");
+        manager.skep("proxy", "route", "add", "--yes", "nas.home", device).expect();
     }
 
     private static String opens(String name) {

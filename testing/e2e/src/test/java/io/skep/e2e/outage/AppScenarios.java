@@ -174,7 +174,7 @@ final class AppScenarios {
 
     private static List<Entrance> behindLogin(OutageApp app) {
         app.cluster.skep("dashboard", "up", "skep.home");
-        app.cluster.skep("user", "invite", "guest", "--role=guest");
+        app.cluster.skep("user", "invite", "guest", "--all-apps");
         // A token needs its app's route.
         app.with("--label=io.skep.proxy.login=all").routed();
         String header = app.cluster

@@ -33,7 +33,7 @@ class CertificateOrdersTest {
                     manager, "--dns-provider=command", "--dns-command=/bin/true", "--dns-resolver=" + acme.address());
             cluster.createApp("stuck", "one.example.test,two.example.test", "--replicas=0", LAN_ONLY);
             Await.untilEquals("the orders", Duration.ofMinutes(1), 2L, acme::orders);
-            cluster.createApp("shop", "shop.example.test", "--replicas=0");
+            cluster.createApp("shop", "shop.example.test", "--replicas=0", "--label=io.skep.proxy.access=public");
             acme.awaitTrusted(cluster, manager, "shop.example.test");
             assertThat(manager.skep("proxy", "status").out())
                     .containsPattern("one.example.test.*ordered")
@@ -58,7 +58,11 @@ class CertificateOrdersTest {
                     "alias.example.test,delegated.example.test,a.dynamic.example.test",
                     "--replicas=0",
                     LAN_ONLY);
-            cluster.createApp("closed", "closed.example.test,*.apps.example.test", "--replicas=0");
+            cluster.createApp(
+                    "closed",
+                    "closed.example.test,*.apps.example.test",
+                    "--replicas=0",
+                    "--label=io.skep.proxy.access=public");
             for (String name : List.of("one", "two", "alias", "a.dynamic", "any.apps", "closed")) {
                 acme.awaitTrusted(cluster, manager, name + ".example.test");
             }

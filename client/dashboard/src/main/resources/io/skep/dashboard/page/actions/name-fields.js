@@ -43,7 +43,7 @@ const portField = (value) =>
 export const newNameFields = (route) => [
   { name: 'name', label: 'Name', value: '' },
   portField(''),
-  { name: 'access', label: 'Reachable from', value: '', options: choices({ '': 'The default for this name', ...CLIENTS }) },
+  { name: 'access', label: 'Reachable from', value: 'lan', options: choices(CLIENTS) },
   ...loginFields(route),
 ];
 

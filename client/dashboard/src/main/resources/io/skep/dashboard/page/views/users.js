@@ -21,9 +21,11 @@ const NANOS_PER_DAY = 86_400e9;
 /** The certificate of "skep cluster apply", which restores its role. */
 const OWNER = 'cluster-admin';
 
+const ALL = 'all';
+
 /** @type {Record<string, string>} */
 const ROLES = {
-  guest: 'opens the apps behind the login, but not this dashboard',
+  guest: 'opens apps behind the login, but not this dashboard',
   viewer: 'sees services and their logs',
   operator: 'deploys and changes services, and opens shells in them',
   admin: 'can do everything, as root on every node',
@@ -43,6 +45,18 @@ const words = (text) => text.split(/[,\s]+/).filter(Boolean);
  * @param {string[]} values
  */
 const flags = (flag, values) => values.filter(Boolean).map((value) => ` ${flag} ${shellQuote(value)}`).join('');
+
+/**
+ * Returns the apps that a dialog names; none for all.
+ * @param {Record<string, string>} values
+ */
+const appsOf = ({ role, stacks }) => (role === 'admin' || stacks.trim() === ALL ? [] : words(stacks));
+
+/** @param {Record<string, string>} values */
+const noApps = ({ role, stacks }) => role !== 'admin' && words(stacks).length === 0 && `Name the apps, or enter ${ALL}.`;
+
+/** @param {Record<string, string>} values */
+const describeRole = (values) => `The role ${values.role} ${ROLES[values.role]}. It applies to ${appsOf(values).join(', ') || 'all apps, also future ones'}.`;
 
 /** @param {Role} role */
 function roleText({ Role, Stacks = [], Labels = [], Nodes = [], Allowed = [] }) {
@@ -66,7 +80,7 @@ function soleRole({ Roles, DefaultRole }) {
  */
 const roleFields = (current) => [
   { name: 'role', label: 'Role', value: current?.Role ?? 'guest', options: () => Object.keys(ROLES).map((value) => ({ value, label: value })) },
-  { name: 'stacks', label: 'Stacks of a viewer or operator', value: current?.Stacks?.join(', ') ?? '', attributes: { placeholder: 'all' } },
+  { name: 'stacks', label: 'Apps', value: current ? current.Stacks?.join(', ') || ALL : '', attributes: { placeholder: `such as photos, notes; or ${ALL}` } },
 ];
 
 /** @type {Field[]} */
@@ -88,7 +102,7 @@ const pendingNodes = async () => (await get('skep/pending/access')).Pending.map(
  * @param {Record<string, string>} values
  */
 async function createInvitation(user, { Role, Stacks, Allowed }, { device, days }) {
-  const created = await post('skep/dashboard/logins', { User: user, Role, Stacks, Allowed, Name: device, SessionLifetime: Number(days) * NANOS_PER_DAY });
+  const created = await post('skep/dashboard/logins', { User: user, Role, Stacks, AllApps: !Stacks?.length, Allowed, Name: device, SessionLifetime: Number(days) * NANOS_PER_DAY });
   links.set(created.ID, created);
   return `Invited ${user}.`;
 }
@@ -103,17 +117,18 @@ const invite = (people) => ({
   permission: ADMIN_ONLY,
   unavailable: noAddress(),
   fields: [{ name: 'user', label: 'Name', value: '' }, ...roleFields(), ...PASSKEY_FIELDS],
-  validate: ({ user, days }) => {
+  validate: (values) => {
+    const { user, days } = values;
     const known = people.find(({ Name }) => Name.toLowerCase() === user.toLowerCase());
     if (known) {
       return `${known.Name} is already a user. Use "Add passkey" in the list.`;
     }
-    return user ? invalidDays(days) : 'Enter a name.';
+    return user ? noApps(values) || invalidDays(days) : 'Enter a name.';
   },
-  preview: ({ user, role }) => h('p', {}, `Creates a link with which ${user} sets up a passkey. The role ${role} ${ROLES[role]}.`),
+  preview: (values) => h('p', {}, `Creates a link with which ${values.user} sets up a passkey. ${describeRole(values)}`),
   command: ({ user, role, stacks, device, days }) =>
-    `skep user invite ${shellQuote(user)} --role ${role}${flags('--stack', words(stacks))}${flags('--name', [device])} --session ${days}d`,
-  run: (values) => createInvitation(values.user, { Role: values.role, Stacks: words(values.stacks), Allowed: [] }, values),
+    `skep user invite ${shellQuote(user)} --role ${role}${flags('--app', appsOf({ role, stacks })) || (role === 'admin' ? '' : ' --all-apps')}${flags('--name', [device])} --session ${days}d`,
+  run: (values) => createInvitation(values.user, { Role: values.role, Stacks: appsOf(values), Allowed: [] }, values),
 });
 
 /**
@@ -147,10 +162,11 @@ const changeRole = (person) => ({
     ...roleFields(soleRole(person)),
     { name: 'allowed', label: 'Further permissions', value: soleRole(person)?.Allowed?.join(', ') ?? '', attributes: { placeholder: 'none' } },
   ],
-  preview: ({ role }) => h('p', {}, `Applies to all passkeys of ${person.Name}, and to all files while access control is enabled. The role ${role} ${ROLES[role]}.`),
-  command: ({ role, stacks, allowed }) => `skep user role ${shellQuote(person.Name)} ${role}${flags('--stack', words(stacks))}${flags('--allow', words(allowed))}`,
+  validate: noApps,
+  preview: (values) => h('p', {}, `Applies to all passkeys of ${person.Name}, and to all files while access control is enabled. ${describeRole(values)}`),
+  command: ({ role, stacks, allowed }) => `skep user role ${shellQuote(person.Name)} ${role}${flags('--app', appsOf({ role, stacks }))}${flags('--allow', words(allowed))}`,
   run: async ({ role, stacks, allowed }) => {
-    await post(`skep/users/${encodeURIComponent(person.Name)}/role`, { Role: role, Stacks: words(stacks), Allowed: words(allowed) });
+    await post(`skep/users/${encodeURIComponent(person.Name)}/role`, { Role: role, Stacks: appsOf({ role, stacks }), Allowed: words(allowed) });
     return `${person.Name} is now ${role}.${await pendingNodes()}`;
   },
 });

@@ -26,7 +26,7 @@ public final class AppLogins {
         }
         DashboardSite site = DashboardSite.of(state);
         ProxyLogins.Builder logins = ProxyLogins.newBuilder().setDashboardOrigin(site == null ? "" : site.origin());
-        logins.setAppInQuery(true);
+        logins.setAppInQuery(true).addAllUserApps(new UserApps(state).describe());
         for (DashboardLogin login : state.dashboardLogins().values()) {
             int interval = LoginUses.intervalSeconds(login);
             if (login.hasAppToken()) {
@@ -81,8 +81,8 @@ public final class AppLogins {
                 .toList();
     }
 
-    /** Returns whether a route has a login that admits a user. */
-    public static boolean admits(ProxyRoute route, String user) {
+    /** Returns whether a route has a login whose label includes a user. See also {@link UserApps}. */
+    public static boolean lists(ProxyRoute route, String user) {
         List<String> users = route.getOptions().getLogin().getUsersList();
         return route.getOptions().hasLogin() && (users.isEmpty() || users.contains(user));
     }

@@ -136,7 +136,8 @@ public record Person(String name, List<AccessRule> roles, List<AccessRule> rules
         List<AccessRule> granted =
                 roles.stream().filter(each -> each.getRole() != Role.NONE).toList();
         if (granted.isEmpty() && !roles.isEmpty()) {
-            return role.build();
+            roles.forEach(each -> role.addAllStacks(each.getStacksList()));
+            return normalized(role.build());
         }
         if (granted.stream().allMatch(each -> each.getStacksCount() > 0)) {
             granted.forEach(each -> role.addAllStacks(each.getStacksList()));

@@ -6,11 +6,17 @@ import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AccessRule;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackSource;
+import io.skep.wire.StackUpdate;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +43,8 @@ public final class RemovedStackFiles {
      *
      * @param current those of its last deployment
      */
-    static String keep(Transaction transaction, List<StackSource> sources, @Nullable StackSource current) {
+    static String keep(
+            Transaction transaction, StackHistory history, List<StackSource> sources, @Nullable StackSource current) {
         ClusterState state = transaction.state();
         StackSource kept = current != null
                 ? current
@@ -49,11 +56,24 @@ public final class RemovedStackFiles {
             transaction.put(
                     Kind.STACK_SOURCE,
                     kept.toBuilder()
-                            .setRemoval(
-                                    StackSource.Removal.newBuilder().addAllReaders(operators(state, kept.getStack())))
+                            .setRemoval(StackSource.Removal.newBuilder()
+                                    .addAllReaders(operators(state, kept.getStack()))
+                                    .addAllSpecs(lastSpecs(history)))
                             .build());
         }
         return kept.getId();
+    }
+
+    /** The entry that has removed a service holds its last spec. */
+    private static Collection<ServiceSpec> lastSpecs(StackHistory history) {
+        Map<String, ServiceSpec> specs = new TreeMap<>();
+        for (StackUpdate entry : history.entries()) {
+            // That of a very large stack has no specs, and an older one must not stand in.
+            entry.getServicesList().forEach(specs::remove);
+            entry.getPreviousList()
+                    .forEach(service -> specs.put(DisplayFormat.serviceName(service), service.getSpec()));
+        }
+        return specs.values();
     }
 
     private static boolean hasData(ClusterState state, String stack) {

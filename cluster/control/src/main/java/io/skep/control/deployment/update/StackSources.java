@@ -179,7 +179,7 @@ public final class StackSources {
         } else {
             StackHistory history = index.history(state, stack);
             sizes.remove(RemovedStackFiles.keep(
-                    transaction, index.sources(stack), of(state, stack, history, history.current())));
+                    transaction, history, index.sources(stack), of(state, stack, history, history.current())));
         }
         sizes.keySet().forEach(id -> transaction.remove(Kind.STACK_SOURCE, id));
     }

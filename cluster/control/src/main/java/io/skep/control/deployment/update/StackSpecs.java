@@ -10,6 +10,8 @@ import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.network.exposure.KeptRestrictions;
+import io.skep.control.network.exposure.Successions;
+import io.skep.control.network.proxy.FormerServices;
 import io.skep.control.network.proxy.MovingNames;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.control.service.job.JobRuns;
@@ -217,6 +219,14 @@ final class StackSpecs {
     void rollBack(Transaction transaction, Instant now, StackUpdate.Builder update) {
         List<Service> replaced = UpdateRecords.snapshot(transaction.state(), update.getStack());
         restore(transaction, now, update.build());
+        for (Service before : replaced) {
+            Service after = transaction.state().services().byName(DisplayFormat.serviceName(before));
+            if (after == null) {
+                FormerServices.removed(transaction, before.getSpec());
+            } else {
+                Successions.record(transaction, before, after);
+            }
+        }
         // Other stacks follow only if the rollback passes the versions on to them.
         Predicate<Service> holdsVersion = user ->
                 !update.getRequest().hasObjects() || StackUpdates.stackOf(user).equals(update.getStack());

@@ -40,6 +40,7 @@ public final class ExposureDiff {
     private final Set<String> changed = new TreeSet<>();
     private final Exposure before;
     private final Exposure after;
+    private final List<Widening> ofSuccessors = new ArrayList<>();
 
     /** Compares two states, in time that grows with the number of all services. */
     public static ExposureDiff between(ClusterState before, ClusterState after) {
@@ -59,8 +60,12 @@ public final class ExposureDiff {
         return new ExposureDiff(state, state, names, before, after);
     }
 
-    /** Returns false if no change between such specs can widen access. */
-    public static boolean concerns(ServiceSpec spec) {
+    /** Returns false if no change from or to such a spec can widen access. */
+    public static boolean concerns(ClusterState state, ServiceSpec spec) {
+        return isRestrictable(spec) || Successions.concern(state, spec);
+    }
+
+    static boolean isRestrictable(ServiceSpec spec) {
         return spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())
                 || !BoundPorts.of(spec.getTask()).isEmpty();
     }
@@ -88,6 +93,15 @@ public final class ExposureDiff {
                 Stream.ofNullable(now).forEach(service -> next.add(comparable(state, service, wakes)));
             }
         }
+        List<ServiceSpec> removed = old.stream()
+                .filter(service -> newVersions.apply(DisplayFormat.serviceName(service)) == null)
+                .map(Service::getSpec)
+                .filter(ExposureDiff::isRestrictable)
+                .toList();
+        for (Service service : next) {
+            ofSuccessors.addAll(
+                    Successions.of(oldState, removed, oldVersions.apply(DisplayFormat.serviceName(service)), service));
+        }
         // Only nodes with names matter, and a deployment must not take longer with each project.
         List<Node> oldNodes = withNames(oldState, state);
         List<Node> newNodes = withNames(state, oldState);
@@ -102,16 +116,8 @@ public final class ExposureDiff {
                 }
             }
         }
-        before = new Exposure(
-                state,
-                oldSettings.toBuilder().setEnabled(wasStarted(oldSettings)).build(),
-                old,
-                oldNodes);
-        after = new Exposure(
-                state,
-                newSettings.toBuilder().setEnabled(wasStarted(newSettings)).build(),
-                next,
-                newNodes);
+        before = new Exposure(state, asIfOn(oldSettings), old, oldNodes);
+        after = new Exposure(state, asIfOn(newSettings), next, newNodes);
     }
 
     private static List<Node> withNames(ClusterState state, ClusterState other) {
@@ -122,8 +128,9 @@ public final class ExposureDiff {
                 .toList();
     }
 
-    private static boolean wasStarted(ProxySettings settings) {
-        return settings.getHttpsPort() != 0;
+    /** Returns the settings of a proxy that runs if it has ever been started. */
+    static ProxySettings asIfOn(ProxySettings settings) {
+        return settings.toBuilder().setEnabled(settings.getHttpsPort() != 0).build();
     }
 
     /** The endpoint is left out, because the allocator has yet to see the new spec. */
@@ -177,8 +184,15 @@ public final class ExposureDiff {
     /** Returns a bounded number of lines about the restrictions that the change weakens. */
     public List<String> warnings() {
         return bounded(Stream.of(
-                        newPublicLogin(), newLanSubnets(), widenings().stream().map(Widening::text))
+                        newPublicLogin(),
+                        newLanSubnets(),
+                        withSuccessors().stream().map(Widening::text))
                 .flatMap(lines -> lines));
+    }
+
+    private List<Widening> withSuccessors() {
+        return Widening.distinct(
+                Stream.concat(widenings().stream(), ofSuccessors.stream()).toList());
     }
 
     List<Widening> widenings() {

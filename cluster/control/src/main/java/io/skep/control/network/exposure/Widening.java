@@ -26,6 +26,11 @@ record Widening(Entrance entrance, Entrance former, Audience allowed) {
                 .distinct()
                 .filter(owner -> !before.entrancesOf(owner).equals(after.entrancesOf(owner)))
                 .forEach(owner -> candidates.addAll(ofOwner(before, after, owner)));
+        return distinct(candidates);
+    }
+
+    /** Returns the first one of each address that admits more. */
+    static List<Widening> distinct(List<Widening> candidates) {
         Map<List<Object>, Widening> found = new LinkedHashMap<>();
         for (Widening each : candidates) {
             if (each.admitsMore() || each.passesIdentity()) {

@@ -61,7 +61,13 @@ final class ExternalRoutes {
         for (ExternalRoute given : change.getPutRoutesList()) {
             ExternalRoute route = parse(given);
             checkUnused(state, route.getRule());
-            routes.put(route.getName(), route);
+            Stream<ProxyRule> earlier =
+                    RouteTable.settings(state).getExternalRoutesList().stream().map(ExternalRoute::getRule);
+            routes.put(
+                    route.getName(),
+                    route.toBuilder()
+                            .setRule(PublicNames.resolved(state, route.getRule(), earlier))
+                            .build());
         }
         if (routes.size() > ROUTES_MAX
                 || routes.values().stream()

@@ -1,7 +1,6 @@
 package io.skep.control.network.proxy;
 
 import io.skep.common.label.SkepLabel;
-import io.skep.common.network.ProxySyntax;
 import io.skep.common.network.UserNames;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -13,6 +12,7 @@ import io.skep.wire.ProxySettings;
 import io.skep.wire.ProxySpec;
 import io.skep.wire.RouteLogin;
 import io.skep.wire.ServiceSpec;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -149,11 +149,10 @@ final class LoginLabels {
         if (!rules.isEmpty() && settings.getDashboardHost().isEmpty()) {
             return List.of("nobody can log in to this service until you run \"skep dashboard up NAME\"");
         }
+        List<String> kept = PublicNames.of(state, spec.getProxy());
         boolean isPublic = rules.stream()
                 .anyMatch(rule -> rule.getClients() == ProxySpec.Clients.PUBLIC
-                        || (rule.getClients() == ProxySpec.Clients.BY_NAME
-                                && !rule.getHostsList().stream()
-                                        .allMatch(host -> ProxySyntax.isUnder(host, settings.getLanDomain()))));
+                        || !Collections.disjoint(rule.getHostsList(), kept));
         return isPublic && !settings.getDashboardPublic() && !settings.getLoginPublic()
                 ? List.of(
                         "only LAN clients can log in to this service; for others, run \"skep dashboard up NAME --public-login\"")

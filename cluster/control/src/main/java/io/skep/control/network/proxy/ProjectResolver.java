@@ -42,9 +42,12 @@ public final class ProjectResolver {
         Project.of(node).stream()
                 .filter(project -> ProjectPolicy.of(transaction.state(), project) == ProjectPolicy.APPROVED)
                 .flatMap(project -> ProjectService.of(project).stream())
-                .flatMap(service -> requested(service).stream())
+                .flatMap(service ->
+                        ProjectAccess.kept(transaction.state(), before, service, requested(service)).stream())
                 .limit(CLAIMS_MAX)
                 .forEach(claim -> names.addClaims(continued(claim, before, names, transaction.version())));
+        List<Claim> former = ProjectAccess.former(before, names.getClaimsList());
+        names.clearFormer().addAllFormer(former);
         return names.build().equals(before)
                 ? node
                 : node.toBuilder().setProjectNames(names).build();
@@ -79,6 +82,7 @@ public final class ProjectResolver {
                 Claim.Builder claim = Claim.newBuilder()
                         .setProject(service.project().name())
                         .setService(service.name())
+                        .setImage(FormerServices.repository(service.container().getImage()))
                         .setRule(rule.toBuilder().clearHosts().addHosts(host))
                         .setTunnelPort(service.isOnHost() ? 0 : 1)
                         .setContainerId(up ? service.container().getId() : "");
@@ -144,7 +148,10 @@ public final class ProjectResolver {
             return CommandResults.of(
                     transaction.put(Kind.NODE, resolved(transaction, withProbe(transaction.state(), node, change))));
         }
-        ProjectNames.Builder names = node.getProjectNames().toBuilder().clearStored();
+        ProjectNames.Builder names =
+                ProjectAccess.withoutLogins(node.getProjectNames(), change.getProject(), change.getService())
+                        .toBuilder()
+                        .clearStored();
         node.getProjectNames().getStoredList().stream()
                 .filter(each -> !each.getProject().equals(change.getProject())
                         || !each.getService().equals(change.getService()))

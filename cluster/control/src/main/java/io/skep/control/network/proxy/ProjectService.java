@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** A service of a project, as the proxy sees it. Its labels are read by the rules for the services of a stack. */
 public record ProjectService(Project project, String name, List<ProjectContainer> containers) {
@@ -60,10 +61,7 @@ public record ProjectService(Project project, String name, List<ProjectContainer
     }
 
     public boolean hasProbedRoute() {
-        return project.node().getProjectNames().getClaimsList().stream()
-                .anyMatch(claim -> claim.hasProbe()
-                        && claim.getProject().equals(project.name())
-                        && claim.getService().equals(name));
+        return claims().anyMatch(ProjectNames.Claim::hasProbe);
     }
 
     /** Returns a spec with the labels in effect and the published ports. It is never stored. */
@@ -71,11 +69,38 @@ public record ProjectService(Project project, String name, List<ProjectContainer
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
         spec.getAnnotationsBuilder()
                 .setName(qualifiedName())
-                .putAllLabels(
-                        stored().map(ProjectNames.StoredLabels::getLabelsMap).orElseGet(this::ownLabels))
+                .putAllLabels(stored().map(this::withNewRestrictions).orElseGet(this::ownLabels))
                 .putLabels(SkepLabel.PROBE.key(), probe());
         ports().forEach(port -> spec.getEndpointBuilder().addPorts(portConfig(port)));
         return spec.build();
+    }
+
+    /** A restriction that the container has gained since the labels were stored applies too. */
+    private Map<String, String> withNewRestrictions(ProjectNames.StoredLabels stored) {
+        Map<String, String> labels = new TreeMap<>(stored.getLabelsMap());
+        Map<String, String> gained = ownLabels();
+        gained.entrySet().removeAll(stored.getReplacedMap().entrySet());
+        String key = SkepLabel.PROXY_LOGIN.key();
+        String login = gained.getOrDefault(key, "none");
+        if (!login.strip().equalsIgnoreCase("none")
+                && labels.getOrDefault(key, "none").strip().matches("(?i)none|all")) {
+            labels.put(key, login);
+        }
+        if ("lan".equals(gained.get(SkepLabel.PROXY_ACCESS.key()))) {
+            labels.put(SkepLabel.PROXY_ACCESS.key(), "lan");
+        }
+        return labels;
+    }
+
+    /** Returns whether one of its names has a login that its labels no longer ask for. */
+    public boolean keepsLogin() {
+        return claims().anyMatch(ProjectNames.Claim::getKeepsLogin);
+    }
+
+    private Stream<ProjectNames.Claim> claims() {
+        return project.node().getProjectNames().getClaimsList().stream()
+                .filter(claim -> claim.getProject().equals(project.name())
+                        && claim.getService().equals(name));
     }
 
     public List<ProjectContainer.Port> ports() {

@@ -100,10 +100,11 @@ public final class ProxyResolver {
      */
     public static ServiceSpec withRoutes(ClusterState state, ServiceSpec spec) {
         LoginLabels.checkPlacement(spec);
-        ProxySpec proxy = ProxyLabels.parse(spec);
-        if (proxy == null) {
+        ProxySpec parsed = ProxyLabels.parse(spec);
+        if (parsed == null) {
             return withoutRoutes(spec);
         }
+        ProxySpec proxy = PublicNames.resolved(state, spec, parsed);
         checkReachable(spec);
         int port = ProxyLabels.port(spec);
         LoginLabels.checkNoBypass(spec, proxy, port, Lookups.lanNetworks(state, spec));
@@ -252,7 +253,10 @@ public final class ProxyResolver {
             return List.of(noEffect + " while the proxy is off; start it with \"skep proxy up\"");
         }
         return spec.hasProxy()
-                ? LoginLabels.warnings(state, whole, spec)
+                ? Stream.concat(
+                                PublicNames.warnings(whole, spec).stream(),
+                                LoginLabels.warnings(state, whole, spec).stream())
+                        .toList()
                 : List.of(noEffect + ", because it was set while the proxy was off; see \"skep proxy status\"");
     }
 }

@@ -82,7 +82,7 @@ public final class RouteTable {
                     .build());
         }
         for (ExternalRoute external : settings.getExternalRoutesList()) {
-            table.add(external.getRule(), ExternalRoutes.backend(external));
+            table.add(external.getRule(), List.of(), ExternalRoutes.backend(external));
         }
         services.stream()
                 .filter(service -> service.getSpec().hasProxy())
@@ -92,7 +92,8 @@ public final class RouteTable {
                 .filter(node -> !node.getStatus().getAddr().isEmpty())
                 .flatMap(node -> node.getProjectNames().getClaimsList().stream().map(claim -> Map.entry(node, claim)))
                 .sorted(Comparator.comparingLong(each -> each.getValue().getVersion()))
-                .forEach(each -> table.add(each.getValue().getRule(), routeOf(each.getKey(), each.getValue())));
+                .forEach(each ->
+                        table.add(each.getValue().getRule(), List.of(), routeOf(each.getKey(), each.getValue())));
         return table;
     }
 
@@ -136,6 +137,7 @@ public final class RouteTable {
         for (ProxyRule rule : ProxyRules.of(spec)) {
             add(
                     rule,
+                    spec.getProxy().getLanHostsList(),
                     ProxyRoute.newBuilder()
                             .setServiceId(service.getId())
                             .setServiceName(DisplayFormat.serviceName(service))
@@ -144,14 +146,14 @@ public final class RouteTable {
         }
     }
 
-    private void add(ProxyRule rule, ProxyRoute.Builder route) {
+    private void add(ProxyRule rule, List<String> lanHosts, ProxyRoute.Builder route) {
         route.setPath(rule.getPath()).setPort(rule.getPort());
         if (rule.hasOptions()) {
             route.setOptions(rule.getOptions());
         }
         for (String host : rule.getHostsList()) {
             boolean lanOnly = rule.getClients() == ProxySpec.Clients.BY_NAME
-                    ? isOrWasLanName(host)
+                    ? isOrWasLanName(host) || lanHosts.contains(host)
                     : rule.getClients() != ProxySpec.Clients.PUBLIC;
             add(route.setHost(host).setLanOnly(lanOnly).build());
         }

@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.container.ProjectMember;
+import io.skep.common.label.SkepLabel;
 import io.skep.common.text.ByteSizes;
 import io.skep.common.text.ShellWords;
 import io.skep.control.model.CommandException;
@@ -73,6 +74,9 @@ public final class ProjectFindings {
             for (ProjectService service : ProjectService.of(project)) {
                 refusal(state, service).ifPresent(finding -> findings.add(finding.withKey(service.name() + " route")));
                 overridden(service).ifPresent(finding -> findings.add(finding.withKey(service.name() + " labels")));
+                if (service.keepsLogin()) {
+                    findings.add(keptLogin(service).withKey(service.name() + " login"));
+                }
             }
         }
         return findings;
@@ -126,11 +130,21 @@ public final class ProjectFindings {
                         Severity.WARNING,
                         FindingSubjects.of(service.project()),
                         "the new proxy labels of " + service.name()
-                                + " have no effect, because an administrator has stored its names",
-                        new Hint(
-                                "use the labels instead",
-                                "skep app name "
-                                        + ShellWords.quote(service.project().qualifiedName()) + " " + service.name()
-                                        + " --reset")));
+                                + " can only add a login or close it to the internet, because an administrator has stored its names",
+                        new Hint("use the labels instead", reset(service))));
+    }
+
+    private static Finding keptLogin(ProjectService service) {
+        return new Finding(
+                FindingCode.PROJECT_LOGIN_KEPT,
+                Severity.WARNING,
+                FindingSubjects.of(service.project()),
+                service.name() + " keeps its login, although its label " + SkepLabel.PROXY_LOGIN.key() + " is gone",
+                new Hint("add the label again, or give up the login", reset(service)));
+    }
+
+    private static String reset(ProjectService service) {
+        return "skep app name " + ShellWords.quote(service.project().qualifiedName()) + " " + service.name()
+                + " --reset";
     }
 }

@@ -723,6 +723,12 @@ final class StackHistoryTest {
         cluster.advance(Duration.ofDays(100));
         assertThat(numbers()).doesNotContain(newest);
         assertThat(files()).isEqualTo("one, with a comment");
+        assertThat(RemovedStackFiles.all(cluster.state())
+                        .getFirst()
+                        .getRemoval()
+                        .getSpecsList())
+                .extracting(spec -> spec.getTask().getContainer().getImage())
+                .contains("app:22");
 
         cluster.changeLeader();
         for (String name : List.of("shop_a", "shop_b")) {
@@ -747,7 +753,11 @@ final class StackHistoryTest {
     }
 
     private void removeAllServices() {
-        StackUpdates.services(cluster.state(), "shop").forEach(service -> cluster.remove(service.getId()));
+        for (Service service : StackUpdates.services(cluster.state(), "shop")) {
+            Command.Builder removal = Command.newBuilder();
+            removal.getRemoveServiceBuilder().setServiceId(service.getId());
+            run(removal);
+        }
         pass(1);
     }
 

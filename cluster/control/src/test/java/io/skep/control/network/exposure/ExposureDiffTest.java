@@ -26,8 +26,9 @@ final class ExposureDiffTest {
             login=anna                          | login=all                                    | a.org
             login=all                           | login=all login-exempt=lan                   | a.org
             access=lan                          | login=all                                    | a.org
-            host=a.home                         | host=a.home,a.org                            | a.org
-            host=a.home 8080:80                 | host=a.home,a.org 8080:80                    | a.org
+            host=a.home                         | host=a.home x.host=a.org x.access=public     | a.org
+            host=a.home                         | host=a.home,a.org                            | ''
+            host=a.home 8080:80                 | host=a.home 8080:80 x.host=a.org x.access=public | a.org
             login=all                           | host=b.org port=81                           | b.org
             login=all                           | login=all x.path=/x x.login=none             | a.org/x
             x.path=/x x.login=all               | login=none                                   | a.org/x
@@ -100,14 +101,14 @@ final class ExposureDiffTest {
     void misplacedLabelsRestrictNothing() {
         stack.deploy("app:1", "login=all");
         ServiceSpec.Builder spec = RoutedStack.spec("web", "app:1", "port=80");
-        spec.getAnnotationsBuilder().putLabels("io.skep.login", "all");
+        spec.getAnnotationsBuilder().putLabels("io.skep.login", "all").removeLabels("io.skep.proxy.access");
         spec.getTaskBuilder().getContainerBuilder().putLabels("io.skep.proxy.access", "lan");
 
         assertThat(stack.update(spec))
                 .containsExactly(
-                        "https://a.org opens to anyone on the internet; it was restricted to all users on the internet");
+                        "https://a.org opens to anyone on the LAN; it was restricted to all users on the internet");
         assertThat(stack.last().getExposureChangesList())
-                .containsExactly("https://a.org of shop_web: all users on the internet -> anyone on the internet");
+                .containsExactly("https://a.org of shop_web: all users on the internet -> anyone on the LAN");
         assertThat(LabelSpelling.ineffectiveRestrictions(spec.build()))
                 .containsExactly("io.skep.login", "io.skep.proxy.access");
         assertThat(LabelSpelling.warnings(stack.state(), spec.build()))
@@ -141,7 +142,7 @@ final class ExposureDiffTest {
         assertThat(stack.warningsOf(command)).isEmpty();
         change.getLanSubnetsBuilder().addSubnets("203.0.113.0/24");
         assertThat(addresses(stack.warningsOf(command))).isEqualTo("nas.home");
-        change.getPutRoutesBuilder(0).setName("nas.org");
+        change.getPutRoutesBuilder(0).setName("nas.org").putSettings("access", "public");
         assertThat(addresses(stack.warningsOf(command))).isEqualTo("nas.org");
     }
 

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 /**
  * The stack shop, on a cluster with the proxy. A text describes its services web and side, separated by "&": each word
  * is a proxy label without its prefix, {@code PUBLISHED:TARGET}, {@code ADDRESS:PUBLISHED:TARGET} or {@code @NETWORK}.
- * Labels imply {@code host=a.org port=80}.
+ * Labels imply {@code host=a.org port=80}, and {@code access=public} unless they have a name under the LAN domain.
  */
 final class RoutedStack {
     static final String BROKEN = "app:broken";
@@ -68,7 +68,8 @@ final class RoutedStack {
         ServiceSpec.Builder spec = ControlFixtures.spec("shop_" + name, 1);
         spec.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         spec.getTaskBuilder().getContainerBuilder().setImage(image);
-        for (String word : ((words.contains("=") ? "host=a.org port=80 " : "") + words).split(" ", -1)) {
+        String implied = "host=a.org port=80 " + (words.contains(".home") ? "" : "access=public ");
+        for (String word : ((words.contains("=") ? implied : "") + words).split(" ", -1)) {
             String[] parts = word.split("[=:]", -1);
             if (word.contains("=")) {
                 spec.getAnnotationsBuilder()

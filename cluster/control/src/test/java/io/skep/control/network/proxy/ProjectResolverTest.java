@@ -13,9 +13,12 @@ import io.skep.control.TestLeader;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.Lookups;
+import io.skep.control.network.exposure.Exposure;
+import io.skep.control.network.exposure.ExposureDiff;
 import io.skep.control.project.Project;
 import io.skep.control.project.ProjectBackups;
 import io.skep.control.status.explain.ProjectFindings;
+import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
@@ -33,6 +36,7 @@ import io.skep.wire.SetProjectLabels;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateProxy;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -102,6 +106,92 @@ final class ProjectResolverTest {
                 .putLabels(StackLabels.NAMESPACE, stack);
         leader.run(Command.newBuilder()
                 .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
+    }
+
+    @Test
+    void aLoginStaysUntilItIsGivenUp() {
+        report("oak", "approved", web("photos.home").putLabels("io.skep.proxy.login", "anna"));
+        report("oak", "approved", web("photos.home").clearLabels());
+        report("oak", "approved", web("photos.home").setService("renamed"));
+        report("oak", "approved", web("photos.home"));
+        report("oak", "approved", web("album.home"));
+        assertThat(exposure()).containsExactly("https://album.home: user anna on the LAN");
+        assertThat(findings()).extracting(Finding::code).containsExactly(FindingCode.PROJECT_LOGIN_KEPT);
+
+        ClusterState before = leader.state();
+        store(labels -> labels.setReset(true));
+        assertThat(ExposureDiff.between(before, leader.state()).warnings())
+                .singleElement()
+                .asString()
+                .startsWith("https://album.home opens to anyone");
+        report("oak", "approved", web("album.home"));
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void aPathKeepsItsLoginUnlessALabelSaysNone() {
+        report(
+                "oak",
+                "approved",
+                web("photos.home")
+                        .putLabels("io.skep.proxy.a.path", "/admin")
+                        .putLabels("io.skep.proxy.a.login", "all"));
+        report("oak", "approved", web("photos.home"));
+        report("oak", "approved", web("photos.home").setId("recreated"));
+        assertThat(exposure())
+                .containsExactly(
+                        "https://photos.home/admin: all users on the LAN", "https://photos.home: anyone on the LAN");
+
+        report("oak", "approved", web("photos.home").putLabels("io.skep.proxy.login", "none"));
+        report("oak", "approved", web("photos.home"));
+        assertThat(exposure()).containsExactly("https://photos.home: anyone on the LAN");
+    }
+
+    @Test
+    void aNewLoginLabelRestrictsAStoredName() {
+        report("oak", "approved", web("").clearLabels());
+        store(labels -> labels.putAllLabels(web("photos.home").getLabelsMap()));
+        report("oak", "approved", web("").clearLabels().putLabels("io.skep.proxy.login", "all"));
+
+        assertThat(exposure()).containsExactly("https://photos.home: all users on the LAN");
+    }
+
+    @Test
+    void onlyANameFromBeforeTheUpgradeIsPublicWithoutALabel() {
+        report("oak", "approved", web("photos.org").setImage("photos:1"));
+        assertThat(exposure()).containsExactly("https://photos.org: anyone on the LAN");
+        Node.Builder earlier = Lookups.require(leader.state(), Kind.NODE, "oak").toBuilder();
+        earlier.getProjectNamesBuilder()
+                .getClaimsBuilder(0)
+                .clearImage()
+                .getRuleBuilder()
+                .clearClients();
+        leader.change(transaction -> transaction.put(Kind.NODE, earlier.build()));
+
+        report("oak", "approved", web("photos.org").setImage("photos:2"));
+        leader.change(transaction -> ProjectBackups.follow(transaction, "photos", "oak", "elm"));
+        report("elm", "approved", web("photos.org").setImage("photos:2"));
+        report("oak", "approved", web("").clearLabels());
+        assertThat(exposure()).containsExactly("https://photos.org: anyone on the internet");
+
+        report("elm", "approved", web("").clearLabels());
+        report("elm", "approved", web("photos.org").setImage("another"));
+        assertThat(exposure()).containsExactly("https://photos.org: anyone on the LAN");
+    }
+
+    private void store(Consumer<SetProjectLabels.Builder> change) {
+        Command.Builder command = Command.newBuilder();
+        change.accept(command.getSetProjectLabelsBuilder()
+                .setNodeId("oak")
+                .setProject("photos")
+                .setService("web"));
+        leader.run(command);
+    }
+
+    private List<String> exposure() {
+        return Exposure.of(leader.state()).entrances().stream()
+                .map(entrance -> entrance.address() + ": " + entrance.audience().text())
+                .toList();
     }
 
     @Test

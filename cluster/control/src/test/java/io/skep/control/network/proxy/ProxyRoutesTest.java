@@ -23,6 +23,7 @@ import io.skep.wire.Network;
 import io.skep.wire.PortConfig;
 import io.skep.wire.PrivateCa;
 import io.skep.wire.ProxyRoute;
+import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StartStackUpdate;
@@ -65,10 +66,10 @@ final class ProxyRoutesTest {
         assertThat(routes())
                 .containsExactly(
                         "shop.example.org/admin shop_admin lan",
-                        "shop.example.org shop_web",
+                        "shop.example.org shop_web lan",
                         "shop.home/api shop_api",
                         "shop.home shop_web lan",
-                        "shop.nothome shop_web");
+                        "shop.nothome shop_web lan");
     }
 
     @Test
@@ -180,13 +181,13 @@ final class ProxyRoutesTest {
         assertThatThrownBy(() -> deployStack(spec("shop_a", "b.org"), spec("shop_b", "b.org c.org")))
                 .hasMessageContaining("already in use");
         deployStack(spec("shop_a", "b.org"), spec("shop_b", "a.org"));
-        assertThat(routes()).containsExactly("a.org shop_b", "b.org shop_a");
+        assertThat(routes()).containsExactly("a.org shop_b lan", "b.org shop_a lan");
     }
 
     @Test
     void traefiksLabelsGetAWarning() {
         up();
-        ServiceSpec.Builder both = spec("shop_web", "shop.org");
+        ServiceSpec.Builder both = spec("shop_web", "shop.org", "access=public");
         both.getAnnotationsBuilder().putLabels("traefik.http.routers.shop.middlewares", "authelia@docker");
         deploy(both);
         ServiceSpec.Builder alone = ServiceSpec.newBuilder();
@@ -212,7 +213,7 @@ final class ProxyRoutesTest {
         leader.run(command()
                 .setUpdateProxyCertificates(UpdateProxyCertificates.newBuilder()
                         .setAddPrivateCa(PrivateCa.newBuilder().setDomain("home"))));
-        deploy(spec("shop_web", "shop.home shop.org"));
+        deployWithEarlierRelease(spec("shop_web", "shop.home shop.org"));
 
         leader.run(command()
                 .setUpdateProxy(UpdateProxy.newBuilder().setEnabled(true).setLanDomain("lan")));
@@ -343,7 +344,7 @@ final class ProxyRoutesTest {
         assertThat(findings()).singleElement().asString().contains("requested bank.example.org");
 
         up("shop_web");
-        assertThat(routes()).containsExactly("bank.example.org shop_web");
+        assertThat(routes()).containsExactly("bank.example.org shop_web lan");
     }
 
     @ParameterizedTest
@@ -460,6 +461,63 @@ final class ProxyRoutesTest {
 
     private void down() {
         leader.run(Command.newBuilder().setUpdateProxy(UpdateProxy.getDefaultInstance()));
+    }
+
+    @Test
+    void aPublicNameFromBeforeTheUpgradeStaysWithItsApp() {
+        up();
+        deployWithEarlierRelease(spec("shop_web", "shop.org"));
+        ServiceSpec stored = service("shop_web").getSpec();
+        deploy(spec("shop_web", "shop.org"));
+        assertThat(service("shop_web").getSpec()).isEqualTo(stored);
+
+        deploy(spec("shop_web", "shop.org new.org"));
+        deploy(spec("shop_web", "shop.org new.org"));
+        assertThat(routes()).containsExactly("new.org shop_web lan", "shop.org shop_web");
+        assertThat(ProxyResolver.warnings(
+                        leader.state(), leader.state(), service("shop_web").getSpec()))
+                .containsExactly(
+                        "only LAN clients reach new.org; set the label io.skep.proxy.access to public for the internet, or to lan to confirm this");
+
+        remove("shop_web");
+        deploy(spec("shop_renamed", "shop.org"));
+        assertThat(routes()).containsExactly("shop.org shop_renamed");
+
+        remove("shop_renamed");
+        ServiceSpec.Builder other = spec("shop_web", "shop.org");
+        other.getTaskBuilder().getContainerBuilder().setImage("another");
+        deploy(other);
+        assertThat(routes()).containsExactly("shop.org shop_web lan");
+    }
+
+    @Test
+    void anOperatorNeedsNoGrantForTheNamesThatItsStackHas() {
+        up();
+        deploy(spec("shop_web", "shop.home", "login=all"));
+        becomeOperator();
+
+        deploy(spec("shop_web", "shop.home", "login=all", "port=81"));
+        remove("shop_web");
+        deploy(spec("shop_web", "shop.home", "login=all"));
+        assertThat(routes()).containsExactly("shop.home shop_web lan");
+        assertThatThrownBy(() -> deploy(spec("shop_web", "shop.home more.home", "login=all")))
+                .hasMessageContaining("it requests the name more.home");
+        assertThatThrownBy(() -> deploy(spec("shop_web", "shop.home")))
+                .hasMessageContaining("anna may not widen access: https://shop.home opens to anyone on the LAN");
+    }
+
+    private void remove(String name) {
+        leader.run(command()
+                .setRemoveService(RemoveServiceRequest.newBuilder()
+                        .setServiceId(service(name).getId())));
+    }
+
+    /** Stores what 0.6.0 does for a route that names no clients. */
+    private void deployWithEarlierRelease(ServiceSpec.Builder spec) {
+        deploy(spec);
+        Service.Builder service = service(spec.getAnnotations().getName()).toBuilder();
+        service.getSpecBuilder().getProxyBuilder().clearClients();
+        leader.change(transaction -> transaction.put(Kind.SERVICE, service.build()));
     }
 
     private void becomeOperator(String... grants) {

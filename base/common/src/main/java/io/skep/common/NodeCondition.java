@@ -39,6 +39,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         PROXY,
         RAID_DEGRADED,
         REPAIR_FAILED,
+        REPLACED,
         ROUTING,
         RUNTIME_UNAVAILABLE,
         SHARED_STATE,

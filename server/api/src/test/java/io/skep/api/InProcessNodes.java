@@ -68,6 +68,7 @@ public final class InProcessNodes implements AutoCloseable {
         TrustedClock clock = new TrustedClock(root.resolve("clock"), conditions);
         NodeRunner node = new NodeRunner(new NodeSettings(
                 root,
+                root.resolve("run"),
                 "test",
                 Map::of,
                 List.of(),

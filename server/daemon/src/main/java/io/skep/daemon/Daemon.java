@@ -48,6 +48,7 @@ import io.skep.node.TrustedClock;
 import io.skep.notify.AcknowledgementRunner;
 import io.skep.notify.NotificationRunner;
 import io.skep.notify.NotificationSender;
+import io.skep.notify.StandbyAlarm;
 import io.skep.operations.backup.FailoverFilesRunner;
 import io.skep.operations.backup.ManagerBackupCluster;
 import io.skep.operations.project.LocalProjectBackups;
@@ -306,8 +307,8 @@ final class Daemon {
         host.add(
                 new BackupScheduler(restic, conditions, () -> clusterTime(node.cluster())),
                 cluster -> new ManagerBackupCluster(node, cluster, engine));
-        host.add(new NotificationRunner(
-                new NotificationSender(new HostCertificates(System.getenv())), nodeId, clock, server.appStates()));
+        NotificationSender sender = new NotificationSender(new HostCertificates(System.getenv()));
+        host.add(new NotificationRunner(sender, nodeId, clock, server.appStates()));
         host.add(new CertificateRunner(MemoryTurns.HOST));
         host.add(new DataCheckRunner());
         host.add(new FailoverFilesRunner());
@@ -316,6 +317,7 @@ final class Daemon {
         host.add(new ImageUpdateRunner(configuration.engine().registries(), System.getenv()));
         host.add(new FollowRunner(configuration.dataRoot(), configuration.execRoot(), server::listenAs));
         schedule(RunnerHost.PERIOD, () -> host.check(node.cluster()));
+        schedule(StandbyWatch.PERIOD, new StandbyWatch(node, new StandbyAlarm(sender, Clock.systemUTC()))::check);
     }
 
     private static Instant clusterTime(@Nullable ClusterAccess cluster) {
@@ -397,6 +399,7 @@ final class Daemon {
         }
         return new NodeSettings(
                 configuration.dataRoot(),
+                configuration.execRoot(),
                 BuildVersion.CURRENT.version(),
                 () -> configuration.labels(),
                 configuration.nodeGenericResources(),

@@ -48,6 +48,8 @@ final class ManagerHandover {
         try {
             Setup setup = managerSetup(before, advertiseAddress);
             settings.clock().notBefore(backup.createdAt());
+            before.replacement()
+                    .ifPresent(last -> settings.clock().notBefore(last.at().plusSeconds(1)));
             Instant now = settings.clock().instant();
             ClusterTakeover first = ClusterTakeover.create(
                     RestoredCluster.takenOverBy(before.nodeId(), backup, now), before.nodeId(), now);

@@ -113,6 +113,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                 }
                 case Stored.Locked locked -> {
                     LOG.warn(SwarmErrors.lockedText());
+                    if (settings.executor() != null) {
+                        // Without its key, it can ask nobody.
+                        settings.executor().setReplaced(Optional.empty());
+                    }
                     phase = new Phase.Locked();
                 }
                 case Stored.Ready ready -> resume(ready.credentials(), null);
@@ -172,6 +176,13 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             case Phase.Locked _ -> throw SwarmErrors.locked();
             case Phase.Inactive _, Phase.Joining _ -> throw SwarmErrors.notInSwarm();
         };
+    }
+
+    /** Returns nothing unless this node is a standby whose only manager does not respond. Does not block. */
+    public Optional<Survivor.Silence> managerSilence() {
+        return phase instanceof Phase.Active(RunningNode node)
+                ? node.sharedState().silence()
+                : Optional.empty();
     }
 
     private void takeOver(RunningNode node, StateBackup state, String advertiseAddress) {

@@ -1,6 +1,7 @@
 package io.skep.node;
 
 import io.skep.agent.exec.TaskExecutor;
+import io.skep.backup.restic.ResticDirectories;
 import io.skep.common.NodeConditions;
 import io.skep.common.network.NetworkSettings;
 import io.skep.proxy.NodeProxy;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeSettings(
         Path dataRoot,
+        Path execRoot,
         String version,
         Supplier<Map<String, String>> labels,
         List<GenericResource> genericResources,
@@ -58,5 +60,9 @@ public record NodeSettings(
     public NodeSettings {
         genericResources = List.copyOf(genericResources);
         managerHints = List.copyOf(managerHints);
+    }
+
+    ResticDirectories restic() {
+        return ResticDirectories.of(dataRoot, execRoot);
     }
 }

@@ -20,6 +20,7 @@ import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerChannels;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.agent.transport.ManagerTransport;
+import io.skep.backup.run.TakeoverFence;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.UnlockKey;
@@ -52,6 +53,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -92,6 +94,7 @@ final class RunningNode implements AutoCloseable {
     private final FloatingAddressService floatingAddress;
     private final SharedStateKeeper sharedState;
     private final ManagerSurvey survey;
+    private final ReplacementAnswer replacement;
     private final ProxyConfigTracker proxyConfig = new ProxyConfigTracker();
     private final NodeThreads threads = new NodeThreads();
 
@@ -145,6 +148,7 @@ final class RunningNode implements AutoCloseable {
                 location,
                 this::refreshDescription);
         this.survey = new ManagerSurvey(settings, credentials, known);
+        this.replacement = new ReplacementAnswer(settings);
         this.sharedState = new SharedStateKeeper(
                 directory.sharedState(),
                 known,
@@ -155,7 +159,15 @@ final class RunningNode implements AutoCloseable {
 
     /** Calls the listener once, on a thread of its own, if another node has taken over from this manager. */
     void watchForTakeover(Consumer<TakeoverWatch.Successor> listener) {
-        threads.start("node-takeover-watch", () -> new TakeoverWatch(role, backups, survey, threads).run(listener));
+        threads.start(
+                "node-takeover-watch",
+                () -> new TakeoverWatch(role, backups, survey, threads).run(replacement, listener));
+        threads.start("node-repository-watch", new RepositoryWatch(settings, role, backups, threads, replacement)::run);
+    }
+
+    /** Returns what the repository has recorded, if this manager was replaced and has not found its successor. */
+    Optional<TakeoverFence.Replacement> replacement() {
+        return replacement.recorded();
     }
 
     ManagerSurvey survey() {
@@ -365,6 +377,7 @@ final class RunningNode implements AutoCloseable {
         health.close();
         backups.clearCondition();
         sharedState.clearCondition();
+        replacement.clearCondition();
         if (settings.lanNames() != null) {
             settings.lanNames().stop();
         }

@@ -18,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -37,6 +39,7 @@ final class SharedStateKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(SharedStateKeeper.class);
     private static final Duration PERIOD = Duration.ofMinutes(1);
     private static final Duration PAUSE = Duration.ofSeconds(2);
+    private static final Duration RETRY = Duration.ofSeconds(10);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** Stores a tree of shipped files on this node. */
@@ -53,6 +56,9 @@ final class SharedStateKeeper {
 
     /** What the file has, without its content. */
     private volatile SharedState stored = SharedState.getDefaultInstance();
+
+    /** The {@link System#nanoTime} since which no manager has responded. */
+    private volatile OptionalLong silentSince = OptionalLong.empty();
 
     /** Null until a manager has said so. */
     private volatile @Nullable Boolean wanted;
@@ -88,14 +94,18 @@ final class SharedStateKeeper {
 
     void run(NodeThreads threads) throws InterruptedException {
         do {
-            var _ = wakes.poll(PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+            var _ = wakes.poll((silentSince.isPresent() ? RETRY : PERIOD).toMillis(), TimeUnit.MILLISECONDS);
             try {
-                if (Boolean.TRUE.equals(wanted)) {
-                    refresh();
-                } else if (Boolean.FALSE.equals(wanted)) {
+                if (Boolean.FALSE.equals(wanted)) {
                     delete();
+                } else if (wanted != null || stored.hasKey()) {
+                    refresh();
                 }
+                silentSince = OptionalLong.empty();
             } catch (StatusRuntimeException e) {
+                if (silentSince.isEmpty()) {
+                    silentSince = OptionalLong.of(System.nanoTime());
+                }
                 LOG.debug("swarm: no manager has sent the cluster state: {}", e.getMessage());
             } catch (IOException e) {
                 LOG.warn("swarm: failed to keep a copy of the cluster state: {}", e.getMessage());
@@ -165,6 +175,16 @@ final class SharedStateKeeper {
         } catch (NoSuchFileException _) {
             return null;
         }
+    }
+
+    /** Returns whom to tell, and for how long the only manager has not responded. */
+    Optional<Survivor.Silence> silence() {
+        SharedState known = stored;
+        OptionalLong since = silentSince;
+        return known.hasAlarm() && since.isPresent()
+                ? Optional.of(
+                        new Survivor.Silence(known.getAlarm(), Duration.ofNanos(System.nanoTime() - since.getAsLong())))
+                : Optional.empty();
     }
 
     Set<StackFileTree> trees() {

@@ -7,13 +7,18 @@ import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePublicKey;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.Shutdowns;
 import io.skep.manager.Manager;
 import io.skep.manager.rpc.AsyncResponses;
 import io.skep.manager.rpc.RpcCaller;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.store.view.StackFileTree;
+import io.skep.wire.ChannelSettings;
 import io.skep.wire.FetchSharedStateRequest;
 import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NotificationChannel;
 import io.skep.wire.SharedState;
 import io.skep.wire.SharedStateKey;
 import io.skep.wire.SharedStatesGrpc;
@@ -62,6 +67,18 @@ final class SharedStateService extends SharedStatesGrpc.SharedStatesImplBase {
         }
         StackFileTree.ofStandby(state, node.getId())
                 .forEach(tree -> shared.addTreesBuilder().setStack(tree.stack()).setDigest(tree.digest()));
+        List<Node> managers = state.nodes().values().stream()
+                .filter(each -> each.getRole() == NodeRole.MANAGER)
+                .toList();
+        if (managers.size() == 1 && Shutdowns.current(state) == null) {
+            shared.getAlarmBuilder()
+                    .setManager(DisplayFormat.name(managers.getFirst()))
+                    .setStandby(DisplayFormat.name(node))
+                    .addAllChannels(state.notificationChannels().values().stream()
+                            .map(NotificationChannel::getSettings)
+                            .filter(channel -> channel.getType() != ChannelSettings.Type.HEARTBEAT)
+                            .toList());
+        }
         return shared.build();
     }
 }

@@ -3,10 +3,12 @@ package io.skep.node;
 import io.grpc.StatusRuntimeException;
 import io.skep.apitypes.backup.SurvivorStatus;
 import io.skep.backup.file.StateBackup;
+import io.skep.backup.run.TakeoverFence;
 import io.skep.manager.Manager;
 import io.skep.node.SwarmException.Kind;
 import io.skep.wire.SharedState;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -24,15 +26,21 @@ public final class Survivor {
         this.takeover = takeover;
     }
 
+    /** The time for which the only manager has not responded to this standby. */
+    public record Silence(SharedState.Alarm alarm, Duration length) {}
+
     public SurvivorStatus status() throws IOException, InterruptedException {
         Manager manager = node.role().manager();
-        boolean quorum = manager != null && manager.leadership().leaderId() != null;
+        boolean quorum = manager != null
+                && manager.leadership().leaderId() != null
+                && node.replacement().isEmpty();
         return new SurvivorStatus(
                 node.clusterId(),
                 manager != null,
                 quorum,
                 otherManager(manager),
-                settings.executor() == null ? List.of() : settings.executor().keptCopies());
+                settings.executor() == null ? List.of() : settings.executor().keptCopies(),
+                node.replacement().map(TakeoverFence.Replacement::text).orElse(""));
     }
 
     /** A worker leaves the takeover to any manager, whose state is newer than its own. */

@@ -58,15 +58,20 @@ final class TakeoverWatch {
     }
 
     /** Calls the listener on a thread that outlives the node's own, because it stops those. */
-    void run(Consumer<Successor> listener) throws InterruptedException {
+    void run(ReplacementAnswer answer, Consumer<Successor> listener) throws InterruptedException {
         var _ = role.awaitManager(RunningNode.COMMAND_TIMEOUT.toNanos());
         long round = 0;
         do {
             Manager manager = role.manager();
+            // Before that, the state may lack the node that has taken over.
+            boolean knowsNodes = role.managerReady() || round >= FIRST_ROUNDS;
             Successor successor = manager == null ? null : find(manager, round);
             if (successor != null) {
+                answer.replacedByNode();
                 Thread.ofVirtual().name("node-yield").start(() -> listener.accept(successor));
                 return;
+            } else if (manager != null && knowsNodes) {
+                answer.nodesAsked();
             }
         } while (!threads.awaitStop(++round < FIRST_ROUNDS ? FIRST_PERIOD : PERIOD));
     }

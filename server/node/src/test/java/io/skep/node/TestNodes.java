@@ -101,6 +101,7 @@ final class TestNodes implements AutoCloseable {
         clocks.put(host, clock);
         NodeRunner node = new NodeRunner(new NodeSettings(
                 root.resolve("host" + host),
+                root.resolve("run" + host),
                 "0.1.0-test",
                 Map::of,
                 List.of(),

@@ -21,6 +21,7 @@ import io.skep.engine.container.Containers;
 import io.skep.engine.container.LiveContainers;
 import io.skep.engine.device.DeviceInventory;
 import io.skep.engine.device.DeviceMonitor;
+import io.skep.engine.gate.ReplacementGate;
 import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
@@ -78,6 +79,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -104,6 +106,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final TaskVolumes volumes;
     private final TaskTrees trees;
     private final StackClaimStore stackClaims;
+    private final ReplacementGate replacement;
     private final EngineVolumeOperator volumeOperator;
     private final EngineReplicas replicas;
     private final EngineVolumeJobs volumeJobs;
@@ -210,6 +213,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.volumes = new TaskVolumes(volumes, this::containers);
         this.trees = trees;
         this.stackClaims = new StackClaimStore(Objects.requireNonNull(volumesDirectory.getParent()));
+        this.replacement = new ReplacementGate(stackClaims, execRoot.resolve(ReplacementGate.DIRECTORY));
         this.volumeJobs = volumeJobs;
         this.sharedVolumes = new SharedVolumeAccess(fences);
         this.replicas = new EngineReplicas(volumesDirectory, execRoot, volumes, containers);
@@ -298,6 +302,14 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     public void setStackClaims(StackClaims claims) {
         stackClaims.replace(claims);
         projectClaims.accept(claims.getProjectsList());
+        if (!claims.getReplaceable()) {
+            replacement.open();
+        }
+    }
+
+    @Override
+    public void setReplaced(Optional<String> reason) {
+        reason.ifPresentOrElse(replacement::close, replacement::open);
     }
 
     public ProjectReporter projects() {

@@ -1,5 +1,6 @@
 package io.skep.apitypes.backup;
 
+import io.skep.apitypes.json.OmitEmpty;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -9,12 +10,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param clusterId the ID of its cluster
  * @param manager whether it runs a manager, and so has the cluster state
- * @param quorum whether that manager is part of a quorum
+ * @param quorum whether that manager is part of a quorum, and has not been replaced
  * @param otherManager the address of a manager that responds, and so rules out a takeover by this node; or empty
  * @param copies the periodic copies that it keeps as a standby
+ * @param replacement what the backup repository records about a machine that has replaced it; or empty
  */
 public record SurvivorStatus(
-        String clusterId, boolean manager, boolean quorum, String otherManager, List<KeptCopy> copies) {
+        String clusterId,
+        boolean manager,
+        boolean quorum,
+        String otherManager,
+        List<KeptCopy> copies,
+        @OmitEmpty String replacement) {
     /**
      * The copy of one volume or host path.
      *

@@ -83,6 +83,8 @@ public enum FindingCode {
     NODE_RAID_DEGRADED(Category.CONDITION),
     /** A node cannot restore its firewall rules, routes or links. */
     NODE_REPAIR_FAILED(Category.CONDITION),
+    /** The backup repository records that another machine has replaced this manager. */
+    NODE_REPLACED(Category.CONDITION),
     /** A routing rule or route of another program, such as a VPN, diverts the traffic of a node's apps. */
     NODE_ROUTING(Category.CONDITION),
     /** A node's containerd does not respond, or its engine failed to start. */
@@ -399,6 +401,8 @@ public enum FindingCode {
     FAILOVER_BLOCKED(Category.DATA),
     /** Data has failed over, and has not been taken back to its node. */
     APP_AWAY_FROM_HOME(Category.DATA),
+    /** An app has no standby, although the owner has protected all apps. */
+    APP_NOT_PROTECTED(Category.DATA),
     /** A node keeps files that a failover has left behind or set aside. */
     FAILOVER_FILES_KEPT(Category.DATA),
     /** A periodic copy has taken over, although something else had changed it. */
@@ -676,6 +680,7 @@ public enum FindingCode {
             case REPAIR_FAILED -> NODE_REPAIR_FAILED;
             case ROUTING -> NODE_ROUTING;
             case RUNTIME_UNAVAILABLE -> NODE_RUNTIME_UNAVAILABLE;
+            case REPLACED -> NODE_REPLACED;
             case SHARED_STATE -> NODE_SHARED_STATE;
             case SHARED_VOLUME_ROOT -> NODE_SHARED_VOLUME_ROOT;
             case SUBNET_COLLISION -> NODE_SUBNET_COLLISION;

@@ -1,5 +1,6 @@
 package io.skep.apitypes.volume;
 
+import io.skep.apitypes.json.OmitEmpty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param pause when a node that is cut off pauses the writers of periodically copied data: {@code always}, or by
  *     default {@code unattended}, for only with an accepted loss
  * @param project only for a project: without it, a protection that is on keeps its approval
+ * @param all whether all apps are being protected, so that the status names one that comes later
  */
 public record ProtectionRequest(
         @Nullable String method,
@@ -22,7 +24,8 @@ public record ProtectionRequest(
         @Nullable String standbyDir,
         @Nullable String acceptLoss,
         @Nullable String pause,
-        @Nullable Project project) {
+        @Nullable Project project,
+        @OmitEmpty boolean all) {
 
     /**
      * The project to protect, and what it may get from its standby.

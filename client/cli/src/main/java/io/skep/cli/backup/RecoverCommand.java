@@ -45,7 +45,7 @@ import picocli.CommandLine.Spec;
             "On a new machine, it installs Skep, shows what the backup has, and restores the cluster and its apps with their"
                     + " directories, names, certificates and users.",
             "On a node of the cluster, it takes over as the only manager, and starts each app on its newest copy or backup."
-                    + " A worker needs the password of skep app protect --share-state, or the repository.",
+                    + " A worker needs the password of skep app protect, or the repository.",
             "It waits until the apps answer, and is safe to repeat.",
             "With --host, --context or DOCKER_HOST, it uses that Skep instead of installing one."
         },

@@ -28,7 +28,7 @@ record SurvivorCredentials(CommandContext terminal, RepositoryOptions options) i
                     : new String(terminal.secrets().prompt("Password of the shared cluster state"));
         } catch (CredentialException e) {
             throw new IOException(
-                    "this node's copy of the cluster state needs the password of --share-state; use --password-file FILE, set "
+                    "this node's copy of the cluster state needs the password of skep app protect; use --password-file FILE, set "
                             + SecretInput.PASSPHRASE_VARIABLE + ", or run this in a terminal",
                     e);
         }

@@ -15,7 +15,9 @@ import io.skep.cli.volume.MoveFollower;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.common.label.StackLabels;
 import io.skep.dashboard.report.CommandPlan;
+import io.skep.http.ApiExchange;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Option;
             "Take an app home to the node and directories that it has failed over from.",
             "Nothing is lost: the tasks stop while the last changes are copied. The move continues if this command is interrupted."
         },
-        footer = "skep app failback shop",
+        footer = {"skep app failback --all", "skep app failback shop"},
         mixinStandardHelpOptions = true)
 final class AppFailbackCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -40,6 +42,9 @@ final class AppFailbackCommand implements Callable<Integer> {
     @Mixin
     private FormatOption format = new FormatOption();
 
+    @Option(names = "--all", description = "All apps that are away from home")
+    private boolean all;
+
     @Option(names = "--dry-run", description = "Show the plan, and change nothing")
     private boolean dryRun;
 
@@ -49,7 +54,34 @@ final class AppFailbackCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        String stack = target.find(terminal).key();
+        if (!all) {
+            var _ = takeHome(target.find(terminal).key());
+            return 0;
+        } else if (format.isJson()) {
+            throw new IOException("conflicting options: --all takes no --format json");
+        }
+        List<String> failed = new ArrayList<>();
+        boolean moved = false;
+        for (AppKey app : target.all()) {
+            try {
+                moved |= takeHome(app.key());
+            } catch (ApiExchange.UnreachableException e) {
+                throw e;
+            } catch (IOException e) {
+                terminal.warn(printable(String.valueOf(e.getMessage())));
+                failed.add(StackLabels.appName(app.key()));
+            }
+        }
+        if (!failed.isEmpty()) {
+            throw new IOException("not back home: " + String.join(", ", failed) + "; see above");
+        } else if (!moved) {
+            terminal.out().println("No app is away from home.");
+        }
+        return 0;
+    }
+
+    /** Returns whether the app was away. */
+    private boolean takeHome(String stack) throws IOException, InterruptedException {
         CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
         DaemonClient daemon = target.daemon();
         StackTakeover takeover = daemon.api()
@@ -74,7 +106,9 @@ final class AppFailbackCommand implements Callable<Integer> {
         List<String> volumes = takeover.moves().stream()
                 .flatMap(move -> move.volumes().stream())
                 .toList();
-        if (volumes.isEmpty()) {
+        if (volumes.isEmpty() && all) {
+            return false;
+        } else if (volumes.isEmpty()) {
             text.out().println(ProtectedApp.subject(stack) + " has no data that is away from home.");
         } else if (!dryRun) {
             ProtectedApp.await(text, daemon, stack, takeover);
@@ -84,6 +118,6 @@ final class AppFailbackCommand implements Callable<Integer> {
         if (format.isJson()) {
             terminal.printJson(JsonEncoder.object(takeover));
         }
-        return 0;
+        return !volumes.isEmpty();
     }
 }

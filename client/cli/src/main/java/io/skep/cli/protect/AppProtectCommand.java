@@ -26,16 +26,21 @@ import io.skep.dashboard.report.CommandPlan;
 import io.skep.dashboard.report.DataLoss;
 import io.skep.dashboard.report.MayLoseData;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiExchange;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -56,8 +61,8 @@ import picocli.CommandLine.Spec;
             "A project's plan lists what it may get from the standby. If it later needs more, its copies stop until you repeat this command."
         },
         footer = {
+            "skep app protect --all",
             "skep app protect shop",
-            "skep app protect shop --share-state",
             "skep app protect shop --every 5m --accept-loss 30m"
         },
         mixinStandardHelpOptions = true)
@@ -77,6 +82,9 @@ final class AppProtectCommand implements Callable<Integer>, MayLoseData {
 
     @Mixin
     private FormatOption format = new FormatOption();
+
+    @Option(names = "--all", description = "All projects and stacks; skep status then names an app that comes later")
+    private boolean all;
 
     @Option(names = "--dry-run", description = "Show the plan, and change nothing")
     private boolean dryRun;
@@ -114,6 +122,8 @@ final class AppProtectCommand implements Callable<Integer>, MayLoseData {
             description = "Do not wait for the copies")
     private boolean detach;
 
+    private final Set<String> failed = new LinkedHashSet<>();
+
     AppProtectCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -129,66 +139,120 @@ final class AppProtectCommand implements Callable<Integer>, MayLoseData {
             throw new ParameterException(
                     spec.commandLine(), "--off takes no method, no options of copies and no --convert");
         }
-        AppKey app = target.find(terminal);
-        String stack = app.key();
-        if (!off) {
-            setDefaults(app);
+        if (all && (format.isJson() || !convert.isEmpty())) {
+            throw new ParameterException(spec.commandLine(), "--all takes no --convert and no --format json");
         }
         CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
-        ProtectionDetails result = request(stack, true);
-        List<String> directories = directories(result);
-        text.present(new CommandPlan.Protection(result, copiedOnce(result), directories), ProtectionPlanText::of);
-        if (!dryRun) {
+        List<Planned> plans = new ArrayList<>();
+        for (AppKey app : all ? target.all() : List.of(target.find(terminal))) {
+            attempt(app, () -> plan(text, app).ifPresent(plans::add));
+        }
+        List<ProtectionDetails> results =
+                new ArrayList<>(plans.stream().map(Planned::plan).toList());
+        sharing.plan(text, api(), results);
+        if (!dryRun && !plans.isEmpty()) {
             text.out().println();
             if (!yes) {
                 Confirmation.require(text, "nothing has changed");
             }
-            options.approve(result.grants());
             sharing.prepare(text);
-            boolean restarts =
-                    !directories.isEmpty() || result.data().stream().anyMatch(ProtectionDetails.Data::restarts);
-            result = request(stack, false);
-            for (String directory : directories) {
-                text.out().println("Copying " + directory + " into a volume.");
-                text.out().flush();
-                result = api().call(StackProtectionRoutes.CONVERT
-                        .at(stack)
-                        .withBody(new ProtectionRequest.Conversion(directory)));
+            Map<Planned, ProtectionDetails> applied = new LinkedHashMap<>();
+            for (Planned planned : plans) {
+                attempt(planned.app(), () -> applied.put(planned, apply(text, planned)));
             }
-            sharing.apply(text, api(), result);
-            if (!detach) {
-                result = await(text, stack, restarts);
+            sharing.apply(text, api(), applied.values());
+            for (Planned planned : detach ? List.<Planned>of() : List.copyOf(applied.keySet())) {
+                attempt(
+                        planned.app(),
+                        () -> applied.put(planned, await(text, planned.app().key(), planned.restarts())));
             }
+            results = List.copyOf(applied.values());
         }
-        if (format.isJson()) {
-            terminal.printJson(JsonEncoder.object(result));
+        if (!failed.isEmpty()) {
+            throw new IOException("failed for " + String.join(", ", failed) + "; see above");
+        } else if (format.isJson()) {
+            terminal.printJson(JsonEncoder.object(results.getFirst()));
+        } else if (plans.isEmpty()) {
+            terminal.out().println(off ? "No app is protected." : "There is no app to protect.");
         }
         return 0;
     }
 
-    private void setDefaults(AppKey app) throws IOException {
-        String nodeId = app.readyNodeId(api());
-        if (!nodeId.isEmpty()) {
-            options.forProjectOn(nodeId);
+    /** @param directories the host paths to convert */
+    private record Planned(AppKey app, ProtectionRequest request, ProtectionDetails plan, List<String> directories) {
+        boolean restarts() {
+            return !directories.isEmpty() || plan.data().stream().anyMatch(ProtectionDetails.Data::restarts);
         }
-        // A manager that still runs 0.6.0 has another default.
-        if (!api().call(StackProtectionRoutes.INSPECT.at(app.key())).enabled()) {
-            options.pauseOnlyUnattended();
+    }
+
+    private interface Step {
+        void run() throws IOException, InterruptedException;
+    }
+
+    /** With {@code --all}, one app's failure does not stop the others. */
+    private void attempt(AppKey app, Step step) throws IOException, InterruptedException {
+        try {
+            step.run();
+        } catch (IOException e) {
+            if (!all || e instanceof ApiExchange.UnreachableException) {
+                throw e;
+            }
+            terminal.warn(printable(StackLabels.appName(app.key()) + ": " + e.getMessage()));
+            failed.add(StackLabels.appName(app.key()));
         }
+    }
+
+    private Optional<Planned> plan(CommandContext text, AppKey app) throws IOException {
+        boolean enabled =
+                api().call(StackProtectionRoutes.INSPECT.at(app.key())).enabled();
+        if (all && off && !enabled) {
+            return Optional.empty();
+        }
+        String nodeId = off ? "" : app.readyNodeId(api());
+        ProtectionRequest given = options.request(method);
+        Function<List<String>, ProtectionRequest> approving = grants -> new ProtectionRequest(
+                given.method(),
+                given.every(),
+                given.standby(),
+                given.standbyDir(),
+                given.acceptLoss(),
+                // A manager that still runs 0.6.0 has another default.
+                given.pause() == null && !enabled ? "unattended" : given.pause(),
+                nodeId.isEmpty() ? null : new ProtectionRequest.Project(nodeId, grants, false),
+                all);
+        ProtectionDetails plan = send(app, approving.apply(List.of()), new ProtectionRequest.Query(true));
+        List<String> directories = directories(plan);
+        if (all) {
+            text.out().println("\n" + printable(ProtectedApp.subject(app.key())) + ":");
+        }
+        text.present(new CommandPlan.Protection(plan, copiedOnce(plan), directories), ProtectionPlanText::of);
+        return Optional.of(new Planned(app, approving.apply(plan.grants()), plan, directories));
+    }
+
+    private ProtectionDetails apply(CommandContext text, Planned planned) throws IOException {
+        ProtectionDetails result = send(planned.app(), planned.request(), new ProtectionRequest.Query(false));
+        for (String directory : planned.directories()) {
+            text.out().println("Copying " + directory + " into a volume.");
+            text.out().flush();
+            result = api().call(StackProtectionRoutes.CONVERT
+                    .at(planned.app().key())
+                    .withBody(new ProtectionRequest.Conversion(directory)));
+        }
+        return result;
     }
 
     private ApiClient api() {
         return target.daemon().api();
     }
 
-    private ProtectionDetails request(String stack, boolean plan) throws IOException {
-        ProtectionRequest.Query query = new ProtectionRequest.Query(plan);
+    private ProtectionDetails send(AppKey app, ProtectionRequest request, ProtectionRequest.Query query)
+            throws IOException {
         return off
-                ? api().call(StackProtectionRoutes.DISABLE.at(stack).withQuery(query))
+                ? api().call(StackProtectionRoutes.DISABLE.at(app.key()).withQuery(query))
                 : api().call(StackProtectionRoutes.ENABLE
-                        .at(stack)
+                        .at(app.key())
                         .withQuery(query)
-                        .withBody(options.request(method)));
+                        .withBody(request));
     }
 
     /** Each service has its own record of a host path, and a path may lie in another. Both are copied once. */

@@ -99,7 +99,8 @@ final class ProjectMove {
                         null,
                         null,
                         "unattended",
-                        project == null ? null : new ProtectionRequest.Project(project.nodeId(), approved, true))));
+                        project == null ? null : new ProtectionRequest.Project(project.nodeId(), approved, true),
+                        false)));
     }
 
     private MoveDetails move(String targetId) throws IOException, InterruptedException {

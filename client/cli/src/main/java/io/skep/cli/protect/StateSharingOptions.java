@@ -12,26 +12,32 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SecretInput;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.json.JsonView;
-import io.skep.common.label.StackLabels;
 import io.skep.dashboard.report.CommandEvent;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code skep app protect} that let a worker take over from the only manager. */
+/** The part of {@code skep app protect} that lets a worker take over from the only manager. */
 final class StateSharingOptions {
     /** That of restic's key file. It takes 32 MiB, which the client has on a small board too. */
     private static final int WORK_FACTOR = 15;
 
+    private static final int PASSWORD_BYTES = 16;
+
     @Option(
             names = "--share-state",
-            description = "Give the app's nodes an encrypted copy of the cluster state, with all secrets,"
-                    + " so that skep recover can make a worker the manager")
+            description = "Give the app's nodes an encrypted copy of the cluster state with a new password"
+                    + " (default: only a standby that needs one for skep recover, and has none)")
     private boolean share;
 
     @Option(names = "--no-share-state", description = "Delete those copies on all workers")
@@ -40,61 +46,83 @@ final class StateSharingOptions {
     @Option(
             names = "--password-file",
             paramLabel = "FILE",
-            description = "Read the password for --share-state from this file (default: $"
-                    + SecretInput.PASSPHRASE_VARIABLE + ", or prompt)")
+            description = "Read the password of that copy from this file (default: $" + SecretInput.PASSPHRASE_VARIABLE
+                    + ", a prompt, or else a new one, which is printed)")
     private @Nullable Path passwordFile;
 
-    private @Nullable String password;
+    private String password = "";
+    private boolean generated;
 
-    /** Gets the password, before anything has changed. */
-    void prepare(CommandContext terminal) throws IOException {
+    /** Decides whether the plans need the state on a worker, and says so. */
+    void plan(CommandContext terminal, ApiClient api, List<ProtectionDetails> plans) throws IOException {
         if (share && unshare) {
             throw new IOException("--share-state and --no-share-state exclude each other");
-        } else if (!share && passwordFile != null) {
-            throw new IOException("--password-file needs --share-state");
-        } else if (share) {
-            String given = SecretInput.passphrase(passwordFile, terminal);
-            password = (given == null ? prompt(terminal) : given).strip();
-            if (password.isEmpty()) {
-                throw new IOException("the password for --share-state is empty");
+        }
+        Set<String> standbys = plans.stream()
+                .filter(plan -> plan.enabled() && plan.needsQuorumNode() && !unshare)
+                .flatMap(plan -> plan.data().stream())
+                .map(ProtectionDetails.Data::standby)
+                .collect(Collectors.toSet());
+        if (standbys.isEmpty()) {
+            return;
+        }
+        StateSharing sharing = api.call(TakeoverRoutes.SHARING.at());
+        for (JsonView node : api.list("/nodes")) {
+            String name = node.text("Description", "Hostname");
+            if (node.text("Spec", "Role").equals("worker")
+                    && !sharing.nodeIds().contains(node.text("ID"))
+                    && standbys.contains(name)) {
+                share = true;
+                terminal.out()
+                        .println(
+                                JsonFields.printable(
+                                        "To take over, " + name
+                                                + " gets the cluster state with all secrets, encrypted with a password, and the notification channels."));
             }
         }
     }
 
-    private static String prompt(CommandContext terminal) throws IOException {
+    /** Gets the password, before anything has changed. */
+    void prepare(CommandContext terminal) throws IOException {
+        if (!share) {
+            return;
+        }
+        String given = SecretInput.passphrase(passwordFile, terminal);
+        generated = given == null && (terminal.browserUser() != null || !CommandContext.hasTerminal());
+        if (generated) {
+            byte[] random = new byte[PASSWORD_BYTES];
+            new SecureRandom().nextBytes(random);
+            given = HexFormat.of().formatHex(random);
+        }
         try {
-            return SecretInput.newPassword(terminal, "Password for a takeover");
+            password = (given == null ? SecretInput.newPassword(terminal, "Password for a takeover") : given).strip();
         } catch (CredentialException e) {
-            throw new IOException(
-                    "--share-state needs a password; use --password-file FILE, set " + SecretInput.PASSPHRASE_VARIABLE
-                            + ", or run this in a terminal",
-                    e);
+            throw new IOException(e.getMessage(), e);
+        }
+        if (password.isEmpty()) {
+            throw new IOException("the password for a takeover is empty");
         }
     }
 
-    void apply(CommandContext terminal, ApiClient api, ProtectionDetails protection) throws IOException {
+    /** The apps' own nodes get the key too, because the roles may change. */
+    void apply(CommandContext terminal, ApiClient api, Collection<ProtectionDetails> protections) throws IOException {
         if (unshare) {
             var _ = api.call(TakeoverRoutes.STOP_SHARING.at());
             terminal.out().println("No worker keeps the cluster state.");
-        } else if (password != null) {
-            share(terminal, api, protection, password);
-        } else if (protection.enabled() && protection.needsQuorumNode()) {
-            advise(terminal, api, protection);
         }
-    }
-
-    /** The app's own node gets the key too, because the two may change their roles. */
-    private static void share(CommandContext terminal, ApiClient api, ProtectionDetails protection, String password)
-            throws IOException {
-        List<String> nodes = protection.data().stream()
+        if (!share || protections.isEmpty()) {
+            return;
+        }
+        List<String> nodes = protections.stream()
+                .flatMap(protection -> protection.data().stream())
                 .filter(item -> !item.standby().isEmpty())
                 .flatMap(item -> Stream.of(item.node(), item.standby()))
                 .distinct()
                 .sorted()
                 .toList();
         if (nodes.isEmpty()) {
-            throw new IOException(StackLabels.title(protection.stack())
-                    + " has no standby to share the cluster state with; repeat this command when it has one");
+            throw new IOException(
+                    "there is no standby to share the cluster state with; repeat this command when there is one");
         }
         AgePrivateKey key = AgePrivateKey.generate();
         byte[] locked = AgeFile.encrypt(
@@ -102,26 +130,12 @@ final class StateSharingOptions {
         var _ = api.call(TakeoverRoutes.SHARE
                 .at()
                 .withBody(new StateSharing.Request(nodes, key.publicKey().text(), ByteString.copyFrom(locked))));
-        terminal.out()
-                .println(JsonFields.printable("\"skep recover\" can take over on " + String.join(" or ", nodes)
-                        + ". Keep the password outside the cluster."));
-    }
-
-    private static void advise(CommandContext terminal, ApiClient api, ProtectionDetails protection)
-            throws IOException {
-        StateSharing sharing = api.call(TakeoverRoutes.SHARING.at());
-        for (JsonView node : api.list("/nodes")) {
-            String name = node.text("Description", "Hostname");
-            if (node.text("Spec", "Role").equals("worker")
-                    && !sharing.nodeIds().contains(node.text("ID"))
-                    && protection.data().stream()
-                            .anyMatch(item -> item.standby().equals(name))) {
-                String advice = JsonFields.printable("To take over from a lost manager, worker " + name
-                        + " needs the cluster state. Repeat this command with --share-state, or run"
-                        + " \"skep backup run\" now if you have a backup repository.");
-                terminal.report(new CommandEvent.Warning(advice));
-                terminal.out().println(advice);
-            }
+        String result = JsonFields.printable("\"skep recover\" can take over on " + String.join(" or ", nodes)
+                + (generated ? ". Its password is " + password + ", and is shown only now" : "")
+                + ". Keep the password outside the cluster.");
+        if (generated) {
+            terminal.report(new CommandEvent.Warning(result));
         }
+        terminal.out().println(result);
     }
 }

@@ -1,8 +1,6 @@
 package io.skep.cli.volume;
 
 import io.skep.apitypes.volume.ProtectionRequest;
-import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -36,30 +34,11 @@ public final class PeriodicOptions {
                     "When a node that is cut off pauses the app: always, or unattended, for only with --accept-loss (default: unattended)")
     private @Nullable String pause;
 
-    private ProtectionRequest.@Nullable Project project;
-
-    /** Names the node of the project to protect. */
-    public void forProjectOn(String nodeId) {
-        project = new ProtectionRequest.Project(nodeId, List.of(), false);
-    }
-
-    /** Takes what the plan has shown of a project. */
-    public void approve(List<String> grants) {
-        if (project != null) {
-            project = new ProtectionRequest.Project(project.node(), grants, false);
-        }
-    }
-
     public boolean isGiven() {
         return every != null || standby != null || directory != null || acceptedLoss != null || pause != null;
     }
 
-    /** Lets the app be paused only for unattended failovers, unless the user has chosen. */
-    public void pauseOnlyUnattended() {
-        pause = Objects.requireNonNullElse(pause, "unattended");
-    }
-
     public ProtectionRequest request(@Nullable String method) {
-        return new ProtectionRequest(method, every, standby, directory, acceptedLoss, pause, project);
+        return new ProtectionRequest(method, every, standby, directory, acceptedLoss, pause, null, false);
     }
 }

@@ -1,11 +1,13 @@
 package io.skep.provision.recover;
 
+import io.skep.wire.ReplicaPair;
 import io.skep.apitypes.backup.SurvivorStatus;
 import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
 import io.skep.backup.file.StateBackup;
 import io.skep.common.Times;
 import io.skep.common.container.SavedApps;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;
@@ -15,6 +17,7 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.ProjectBackup;
+import io.skep.wire.ProjectContainer;
 import io.skep.wire.ReportedProject;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -52,6 +55,7 @@ public final class SurvivorPlan {
      * @param holderId the node with the copy or the replica; otherwise empty
      * @param time the writes since then are lost
      * @param projects those that return from their backups
+     * @param fallback the older data that is used if this fails
      */
     record Part(
             Set<String> apps,
@@ -59,9 +63,18 @@ public final class SurvivorPlan {
             Source source,
             String holderId,
             @Nullable Instant time,
-            List<ProjectBackup> projects) {
+            List<ProjectBackup> projects,
+            @Nullable Part fallback) {
         Part(Set<String> apps, List<VolumeRecord> volumes, Source source, String holderId, @Nullable Instant time) {
-            this(apps, volumes, source, holderId, time, List.of());
+            this(apps, volumes, source, holderId, time, List.of(), null);
+        }
+
+        Part orElse(@Nullable Part next) {
+            return new Part(apps, volumes, source, holderId, time, projects, next);
+        }
+
+        String name() {
+            return apps.isEmpty() ? volumes.getFirst().getName() : String.join(", ", apps);
         }
     }
 
@@ -148,7 +161,8 @@ public final class SurvivorPlan {
                                         Source.BACKUP,
                                         "",
                                         Times.of(project.getOutcome().getSucceededAt()),
-                                        List.of(project))))
+                                        List.of(project),
+                                        null)))
                 .toList();
     }
 
@@ -184,8 +198,23 @@ public final class SurvivorPlan {
     /** Returns the time of the last backup of a volume, or of its project. */
     private Optional<Instant> savedAt(VolumeRecord volume) {
         return isOfProject(volume)
-                ? backupOf(volume).map(project -> Times.of(project.getOutcome().getSucceededAt()))
+                ? backupOf(volume)
+                        .filter(project -> !hasCopy(volume) || includes(project, volume))
+                        .map(project -> Times.of(project.getOutcome().getSucceededAt()))
                 : Optional.of(Times.of(volume.getLastBackup().getAt())).filter(_ -> volume.hasLastBackup());
+    }
+
+    /** Returns whether the last backup of a project has some data of its copy, which the owner may have excluded. */
+    private static boolean includes(ProjectBackup project, VolumeRecord volume) {
+        String source = source(volume);
+        return volume.hasProject()
+                || (project.getOmissionsList().stream()
+                                .noneMatch(omission -> !omission.getSource().isEmpty()
+                                        && MountLabels.overlap(omission.getSource(), source))
+                        && (project.getDataList().stream()
+                                        .anyMatch(data -> MountLabels.isWithin(source, data.getSource()))
+                                || (!project.getDirectory().isEmpty()
+                                        && MountLabels.isWithin(source, project.getDirectory()))));
     }
 
     private Optional<ProjectBackup> backupOf(VolumeRecord volume) {
@@ -225,23 +254,36 @@ public final class SurvivorPlan {
                         .flatMap(volume -> savedAt(volume).stream())
                         .toList())
                 : null;
+        List<Part> choices = new ArrayList<>();
         CompleteCopy copy = first.getPeriodic().getCopy();
-        String replicaId = first.getReplication().getPair().getStandbyId();
-        if (hasCopy(first) && (saved == null || !saved.isAfter(Times.of(copy.getAsOf())))) {
-            return new Part(apps, volumes, Source.COPY, copy.getLocation().getNodeId(), Times.of(copy.getAsOf()));
-        } else if (!isLost(replicaId)) {
-            return new Part(apps, volumes, Source.REPLICA, replicaId, null);
+        if (hasCopy(first)) {
+            choices.add(new Part(apps, volumes, Source.COPY, copy.getLocation().getNodeId(), Times.of(copy.getAsOf())));
         }
-        return new Part(
-                apps,
-                volumes,
-                saved == null ? Source.NONE : Source.BACKUP,
-                "",
-                saved,
-                volumes.stream()
-                        .flatMap(volume -> backupOf(volume).stream())
-                        .distinct()
-                        .toList());
+        String replicaId = first.getReplication().getPair().getStandbyId();
+        boolean backupIsNewer = saved != null && (choices.isEmpty() || saved.isAfter(Times.of(copy.getAsOf())));
+        if ((choices.isEmpty() || backupIsNewer)
+                && !isLost(replicaId)
+                && hasBeenWhole(first.getReplication().getPair())) {
+            return new Part(apps, volumes, Source.REPLICA, replicaId, null);
+        } else if (saved != null) {
+            List<ProjectBackup> projects = volumes.stream()
+                    .flatMap(volume -> backupOf(volume).stream())
+                    .distinct()
+                    .toList();
+            choices.add(backupIsNewer ? 0 : 1, new Part(apps, volumes, Source.BACKUP, "", saved, projects, null));
+        }
+        return choices.isEmpty()
+                ? new Part(apps, volumes, Source.NONE, "", null)
+                : choices.getFirst().orElse(choices.size() > 1 ? choices.get(1) : null);
+    }
+
+    /** Returns false for a replica whose first sync has not ended. */
+    private static boolean hasBeenWhole(ReplicaPair pair) {
+        return pair.hasInSyncUntil()
+                || switch (pair.getState()) {
+                    case IN_SYNC, PROMOTING, RECOVERING -> true;
+                    case CONVERTING, ALONE, SYNCING, REVERTING, UNRECOGNIZED -> false;
+                };
     }
 
     /** Returns the state to take over with. */
@@ -316,7 +358,9 @@ public final class SurvivorPlan {
     }
 
     public String lostNames() {
-        return lost.stream().map(DisplayFormat::name).collect(Collectors.joining(", "));
+        return lost.isEmpty()
+                ? "the machine that took over"
+                : lost.stream().map(DisplayFormat::name).collect(Collectors.joining(", "));
     }
 
     static String source(VolumeRecord volume) {
@@ -348,7 +392,11 @@ public final class SurvivorPlan {
         if (!status.manager()) {
             heading.add("The cluster state is from " + backup.createdAt() + "; later changes are lost.");
         }
-        if (rows.size() == 1) {
+        if (!status.replacement().isEmpty()) {
+            heading.add("The repository says that " + status.replacement() + ".");
+            heading.add(
+                    "This machine takes over again with its own data; to use a newer backup afterwards, see: skep app history NAME");
+        } else if (rows.size() == 1) {
             heading.addAll(List.of("No app has a copy or a backup of data on a lost node.", ""));
         }
         return new RecoverySummary(heading, rows.size() == 1 ? List.of() : rows, notes());
@@ -357,7 +405,12 @@ public final class SurvivorPlan {
     private List<String> row(Part part, String data, String owner) {
         String newest = switch (part.source()) {
             case COPY -> "copy on " + nodeName(part.holderId());
-            case BACKUP -> "backup";
+            case BACKUP ->
+                "backup"
+                        + (part.fallback() == null
+                                ? ""
+                                : ", or else copy on "
+                                        + nodeName(part.fallback().holderId()));
             case REPLICA -> "replica on " + nodeName(part.holderId());
             case NONE -> "only on " + owner;
         };
@@ -376,6 +429,19 @@ public final class SurvivorPlan {
                 || part.volumes().stream()
                         .anyMatch(volume -> volume.getNodeId().equals(node.getId())
                                 && volume.getProject().getName().equals(project));
+    }
+
+    /** Returns the selected projects that have run on a lost node, and of which this one has nothing. */
+    List<String> stayingProjects() {
+        return lost.stream()
+                .flatMap(node -> node.getDescription().getProjects().getProjectsList().stream()
+                        .filter(project -> includes(project.getName())
+                                && project.getContainersList().stream()
+                                        .anyMatch(container -> container.getState() == ProjectContainer.State.RUNNING)
+                                && !ArrivedProjects.hasLeft(state, node.getId(), project.getName())
+                                && parts.stream().noneMatch(part -> returns(part, node, project.getName()))))
+                .map(ReportedProject::getName)
+                .toList();
     }
 
     private List<String> notes() {

@@ -1,10 +1,12 @@
 package io.skep.provision.recover;
 
 import com.google.common.collect.Maps;
+import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.apitypes.backup.RestoredState;
 import io.skep.apitypes.backup.SurvivorStatus;
 import io.skep.apitypes.backup.TakeoverRoutes;
+import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeOwnership;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.http.ApiClient;
@@ -17,12 +19,17 @@ import io.skep.wire.ProjectBackup;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +52,8 @@ public final class SurvivorRecovery {
 
     /** The projects that have failed over, each with the ID of its new node. */
     private final Map<String, String> arriving = new TreeMap<>();
+
+    private boolean failedOver;
 
     public SurvivorRecovery(ApiClient api, RecoveryConsole console, SurvivorPlan plan, SurvivorState survivor) {
         this.api = api;
@@ -69,14 +78,51 @@ public final class SurvivorRecovery {
         }
         AppAnswers.awaitReady(api, survivor.nodeId(), timeout);
         restoreOtherDataOfStacks(existing);
-        useCopies();
+        List<Part> backups = new ArrayList<>(plan.parts(Source.BACKUP));
+        backups.addAll(fallbacks(useCopies(plan.parts(Source.COPY)), "its backup"));
         if (plan.hasRepository()) {
-            if (named == null) {
+            boolean reachable = isRepositoryWithinReach(backups);
+            if (named == null && reachable) {
                 loadFromRepository(null);
             }
-            useBackups(existing);
+            var _ = useCopies(fallbacks(reachable ? useBackups(backups, existing) : backups, "its copy"));
         }
         awaitAnswers(timeout);
+    }
+
+    /** Returns the next choices for the parts that have failed, which then count as failed no more. */
+    private List<Part> fallbacks(List<Part> failed, String source) {
+        List<Part> next = new ArrayList<>();
+        for (Part part : failed) {
+            Part fallback = part.fallback();
+            if (fallback != null) {
+                String cause = Stream.concat(Stream.of(part.name()), part.apps().stream())
+                        .map(failures::remove)
+                        .filter(Objects::nonNull)
+                        .toList()
+                        .stream()
+                        .findFirst()
+                        .orElse("its newest data has not returned");
+                console.warn(part.name() + " returns from " + source + ", without the writes since "
+                        + Objects.requireNonNull(fallback.time()).truncatedTo(ChronoUnit.SECONDS) + ": " + cause);
+                next.add(fallback);
+            }
+        }
+        return next;
+    }
+
+    private boolean isRepositoryWithinReach(List<Part> backups) throws IOException {
+        try {
+            var _ = api.call(BackupRoutes.SNAPSHOTS.at());
+            return true;
+        } catch (ApiStatusException e) {
+            String cause = "this node cannot read the repository: " + e.getMessage();
+            backups.forEach(part -> failures.put(part.name(), cause));
+            if (backups.isEmpty()) {
+                console.warn(cause);
+            }
+            return false;
+        }
     }
 
     private void takeOver(String advertiseAddress) throws IOException {
@@ -118,12 +164,15 @@ public final class SurvivorRecovery {
         }
     }
 
-    private void useCopies() throws IOException, InterruptedException {
-        for (Part part : plan.parts(Source.COPY)) {
+    /** Returns the parts that have failed. */
+    private List<Part> useCopies(List<Part> parts) throws IOException, InterruptedException {
+        List<Part> failed = new ArrayList<>();
+        for (Part part : parts) {
             String volume = part.volumes().getFirst().getName();
             try {
                 beginFailover(volume, part.holderId());
                 console.awaitFailover(api, volume, plan.nodeName(part.holderId()));
+                failedOver = true;
                 console.say("Failed over "
                         + part.volumes().stream()
                                 .map(SurvivorPlan::source)
@@ -138,11 +187,11 @@ public final class SurvivorRecovery {
             } catch (ApiExchange.UnreachableException e) {
                 throw e;
             } catch (IOException e) {
-                failures.put(
-                        part.apps().isEmpty() ? volume : String.join(", ", part.apps()),
-                        String.valueOf(e.getMessage()));
+                failures.put(part.name(), String.valueOf(e.getMessage()));
+                failed.add(part);
             }
         }
+        return failed;
     }
 
     private void beginFailover(String volume, String standbyId) throws IOException, InterruptedException {
@@ -160,8 +209,9 @@ public final class SurvivorRecovery {
         });
     }
 
-    private void useBackups(ExistingData existing) throws IOException, InterruptedException {
-        Set<String> volumes = plan.parts(Source.BACKUP).stream()
+    /** Returns the parts of which nothing is back. */
+    private List<Part> useBackups(List<Part> parts, ExistingData existing) throws IOException, InterruptedException {
+        Set<String> volumes = parts.stream()
                 .flatMap(part -> part.volumes().stream())
                 .filter(volume -> !SurvivorPlan.isOfProject(volume))
                 .map(VolumeRecord::getName)
@@ -169,24 +219,43 @@ public final class SurvivorRecovery {
         Map<String, String> replacements = new TreeMap<>();
         plan.lostNodes().forEach(node -> replacements.put(node.getId(), survivor.nodeId()));
         Map<ProjectBackup, String> targets = new LinkedHashMap<>();
-        plan.parts(Source.BACKUP)
-                .forEach(part -> part.projects().forEach(project -> targets.put(project, survivor.nodeId())));
+        parts.forEach(part -> part.projects().forEach(project -> targets.put(project, survivor.nodeId())));
         try {
-            LostNodeRestore restore = new LostNodeRestore(
-                    api,
-                    console,
-                    replacements,
-                    LostNodeRestore.Scope.ofTakeover(plan::includes, volumes),
-                    existing,
-                    null);
-            var _ = restore.replaceJoined();
-            restore.finish();
+            var _ = new LostNodeRestore(
+                            api,
+                            console,
+                            replacements,
+                            LostNodeRestore.Scope.ofTakeover(plan::includes, volumes),
+                            existing,
+                            null)
+                    .replaceJoined();
         } catch (ApiExchange.UnreachableException e) {
             throw e;
         } catch (IOException e) {
-            failures.put("volumes", String.valueOf(e.getMessage()));
+            console.warn(String.valueOf(e.getMessage()));
         }
-        var _ = new ProjectRecovery(api, console, existing, null, failures).run(targets);
+        Set<String> restored = new ProjectRecovery(api, console, existing, null, failures).run(targets);
+        Set<String> left = api.call(VolumeRoutes.LIST.at()).volumes().stream()
+                .filter(volume ->
+                        volumes.contains(volume.name()) && !volume.ownerId().equals(survivor.nodeId()))
+                .map(VolumeDetails::name)
+                .collect(Collectors.toSet());
+        List<Part> failed = new ArrayList<>();
+        for (Part part : parts) {
+            List<String> own = part.volumes().stream()
+                    .map(VolumeRecord::getName)
+                    .filter(volumes::contains)
+                    .toList();
+            own.stream()
+                    .filter(left::contains)
+                    .forEach(name -> failures.putIfAbsent(part.name(), "volume " + name + " is not restored"));
+            // A copy beside restored data would be of another moment.
+            if (left.containsAll(own)
+                    && part.projects().stream().noneMatch(project -> restored.contains(project.getName()))) {
+                failed.add(part);
+            }
+        }
+        return failed;
     }
 
     private void awaitAnswers(Duration timeout) throws IOException, InterruptedException {
@@ -205,19 +274,21 @@ public final class SurvivorRecovery {
                     new AppAnswers(api, app -> plan.includes(app) && !blocked.contains(app), _ -> false, Set.of())
                             .await(timeout));
         }
-        failures.forEach(console::failure);
-        if (!failures.isEmpty()) {
-            throw new IOException("not all apps answer; fix the causes above, and run this command again");
-        }
-        if (blocked.isEmpty() || plan.movesData()) {
+        boolean recovered = failures.isEmpty() && (blocked.isEmpty() || plan.movesData());
+        if (recovered) {
             console.say("The recovered apps answer.");
         }
-        if (!blocked.isEmpty()) {
-            console.say("The data of " + String.join(", ", blocked)
-                    + " has not been recovered. To see whether you must choose it, run: skep status");
+        blocked.forEach(app -> failures.putIfAbsent(
+                app, "its data has not been recovered; to see whether you must choose it, run: skep status"));
+        plan.stayingProjects()
+                .forEach(app -> failures.putIfAbsent(app, "it has no copy, and no backup that this node could use"));
+        if (failedOver) {
+            console.say("When its node is back, take the apps home with: skep app failback --all");
         }
-        if (!plan.parts(Source.COPY).isEmpty()) {
-            console.say("When its node is back, take an app that has failed over home with: skep app failback NAME");
+        failures.forEach(console::failure);
+        if (!failures.isEmpty()) {
+            throw new IOException("not all apps answer; fix the causes above, and run this command again. Not back: "
+                    + String.join(", ", failures.keySet()));
         }
     }
 }

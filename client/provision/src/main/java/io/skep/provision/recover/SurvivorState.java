@@ -33,7 +33,7 @@ public record SurvivorState(
 
         RepositoryAccess repository() throws IOException;
 
-        /** Returns the password of {@code skep app protect --share-state}. */
+        /** Returns the password of {@code skep app protect}. */
         String sharingPassword() throws IOException;
     }
 
@@ -89,7 +89,7 @@ public record SurvivorState(
                 .decrypt(List.of(
                         new AgePassphrase(credentials.sharingPassword().strip(), AgePassphrase.WORK_FACTOR_DEFAULT)));
         if (identity == null) {
-            throw new IOException("wrong password; use the one of the last \"skep app protect --share-state\", or take"
+            throw new IOException("wrong password; use the one of \"skep app protect\", or take"
                     + " the cluster state from a backup with --repository");
         }
         byte[] content = new AgeFile(copy.content().toByteArray())

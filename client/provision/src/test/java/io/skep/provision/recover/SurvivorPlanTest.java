@@ -1,5 +1,6 @@
 package io.skep.provision.recover;
 
+import io.skep.wire.ReplicaPair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.backup.SurvivorStatus;
@@ -77,7 +78,7 @@ final class SurvivorPlanTest {
         return new SurvivorPlan(
                 StateBackup.of(state.state(), "oak", true, SAVED),
                 "elm",
-                new SurvivorStatus("cluster", false, false, "", List.of(copies)),
+                new SurvivorStatus("cluster", false, false, "", List.of(copies), ""),
                 List.of());
     }
 
@@ -119,6 +120,34 @@ final class SurvivorPlanTest {
                 .getCopy();
         assertThat(Times.of(copy.getAsOf())).isEqualTo(at("17:30"));
         assertThat(copy.getImagesMap()).isEmpty();
+    }
+
+    @Test
+    void fallsBackFromTheNewestDataToTheOther() {
+        addVolume("shop_db", "02:45", "01:00");
+        addVolume("wiki_pages", "02:45", "02:59");
+        SurvivorPlan plan = plan();
+
+        assertThat(Objects.requireNonNull(plan.parts(Source.COPY).getFirst().fallback())
+                        .time())
+                .isEqualTo(at("01:00"));
+        assertThat(plan.summary().table())
+                .contains(List.of(
+                        "wiki", "wiki_pages", "backup, or else copy on elm", "the writes since 2027-01-02T02:59:00Z"));
+    }
+
+    @Test
+    void prefersABackupToAReplicaThatWasNeverWhole() {
+        addVolume("shop_db", "", "02:59");
+        VolumeRecord.Builder volume =
+                Objects.requireNonNull(state.state().volumes().get("shop_db")).toBuilder();
+        volume.getReplicationBuilder().getPairBuilder().setStandbyId("elm");
+        state.put(Kind.VOLUME, volume.build());
+        assertThat(volumes(plan(), Source.BACKUP)).containsExactly("shop_db");
+
+        volume.getReplicationBuilder().getPairBuilder().setState(ReplicaPair.State.IN_SYNC);
+        state.put(Kind.VOLUME, volume.build());
+        assertThat(volumes(plan(), Source.REPLICA)).containsExactly("shop_db");
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.skep.wire.Task;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -42,6 +43,9 @@ public interface TaskExecutor {
 
     /** Replaces the data that Docker Compose must leave to stacks. A change is written to disk. */
     default void setStackClaims(StackClaims claims) {}
+
+    /** Takes the answer to whether another machine has replaced this manager: why nothing may start, if one has. */
+    default void setReplaced(Optional<String> reason) {}
 
     /** Replaces the services that this node has to be ready to start. */
     default void setStandbyDuties(List<StandbyDuty> duties) {}

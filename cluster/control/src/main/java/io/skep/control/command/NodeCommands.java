@@ -119,6 +119,10 @@ final class NodeCommands {
         versions.forget(node.getId());
         Node.Builder updated = node.toBuilder()
                 .setSpec(wanted.toBuilder().setMembership(node.getSpec().getMembership()));
+        if (!ProjectPolicy.labelOf(wanted).equals(ProjectPolicy.labelOf(node.getSpec())) && node.hasProjectNames()) {
+            // The node's new policy applies to the projects that have come to it too.
+            updated.getProjectNamesBuilder().clearApproved();
+        }
         // A demoted manager stays one until it has left the quorum.
         if (wanted.getDesiredRole() == NodeRole.MANAGER) {
             updated.setRole(NodeRole.MANAGER);

@@ -109,7 +109,8 @@ public final class ProjectBackups {
     /** A node that saves its data needs the repository's key, which a manager has in any case. */
     public static boolean covers(ClusterState state, Project project) {
         return project.node().getRole() == NodeRole.MANAGER
-                || ProjectPolicy.of(state, project) == ProjectPolicy.APPROVED;
+                || ProjectPolicy.of(state, project) == ProjectPolicy.APPROVED
+                || of(state, project).filter(ProjectBackup::getArrived).isPresent();
     }
 
     public static Optional<ProjectBackup> of(ClusterState state, Project project) {
@@ -372,6 +373,7 @@ public final class ProjectBackups {
     private static void move(ClusterBackups.Builder backups, ProjectBackup.Builder record, String nodeId) {
         BackupRules.copy(backups, record.getNodeId(), nodeId);
         ProjectBackup moved = record.clearGone()
+                .setArrived(true)
                 .clearFingerprint()
                 .setNodeId(nodeId)
                 .removeFormerNodes(nodeId)
@@ -403,6 +405,16 @@ public final class ProjectBackups {
                     .getProjectNamesBuilder()
                     .addStored(stored);
         }
+        List<String> approved = from.getProjectNames().getApprovedList();
+        if ((approved.contains(project) || ProjectPolicy.of(transaction.state(), from) == ProjectPolicy.APPROVED)
+                && !to.getProjectNames().getApprovedList().contains(project)) {
+            to.getProjectNamesBuilder().addApproved(project);
+        }
+        left.getProjectNamesBuilder()
+                .clearApproved()
+                .addAllApproved(approved.stream()
+                        .filter(other -> !other.equals(project))
+                        .toList());
         // Its logins and public names go with it.
         Stream.concat(from.getProjectNames().getFormerList().stream(), from.getProjectNames().getClaimsList().stream())
                 .filter(claim -> claim.getProject().equals(project))

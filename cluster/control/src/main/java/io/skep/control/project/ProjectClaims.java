@@ -12,6 +12,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
 import io.skep.wire.ProjectBackup;
 import io.skep.wire.ProjectClaim;
 import io.skep.wire.ProjectClaim.Role;
@@ -104,16 +105,49 @@ public final class ProjectClaims {
                         + (home ? "failback " + name : "move " + name + " --to NODE") + "\"");
     }
 
+    /**
+     * Returns whether {@code skep recover} on another machine could replace a node without its knowledge. One of three
+     * managers is replaced by the others, which it then needs for its quorum.
+     */
+    public static boolean isReplaceable(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        Cluster cluster = state.cluster();
+        return node != null
+                && node.getRole() == NodeRole.MANAGER
+                && cluster != null
+                && !cluster.getRehearsal()
+                && (state.nodes().size() > 1 || cluster.getBackups().hasSettings())
+                && state.nodes().values().stream()
+                                .filter(each -> each.getRole() == NodeRole.MANAGER)
+                                .count()
+                        < 3;
+    }
+
     /** Returns whether an event may change the claims on any node. */
     public static boolean isAffectedBy(Event<?> event, ClusterState state) {
         return switch (event.object()) {
             case VolumeRecord volume -> volume.hasProject() && !PeriodicCopies.isOnlyPass(event);
-            case Cluster _ -> !departures(event.before()).equals(departures(event.after()));
+            case Cluster _ ->
+                !departures(event.before()).equals(departures(event.after()))
+                        || hasRepository(event.before()) != hasRepository(event.after());
             case Node _ ->
-                Activities.mayChange(event)
-                        && ProtectedMounts.choices(state).keySet().stream().anyMatch(StackLabels::isProject);
+                changesManagers(event, state)
+                        || (Activities.mayChange(event)
+                                && ProtectedMounts.choices(state).keySet().stream()
+                                        .anyMatch(StackLabels::isProject));
             default -> false;
         };
+    }
+
+    private static boolean changesManagers(Event<?> event, ClusterState state) {
+        return event.before() instanceof Node before && event.after() instanceof Node after
+                ? before.getRole() != after.getRole()
+                : state.nodes().size() <= 2
+                        || (event.object() instanceof Node node && node.getRole() == NodeRole.MANAGER);
+    }
+
+    private static boolean hasRepository(@Nullable Object cluster) {
+        return cluster instanceof Cluster found && found.getBackups().hasSettings();
     }
 
     private static List<?> departures(@Nullable Object cluster) {

@@ -28,11 +28,11 @@ public enum ProjectPolicy {
         return parse(labelOf(node.getSpec())).orElse(cluster != null && cluster.getWatchesProjects() ? WATCHED : QUIET);
     }
 
-    /**
-     * A protected project takes the policy of its first node along, so that its names and backups outlast a failover.
-     */
+    /** A project takes its approval along, so that its names and backups outlast a move, a failover and a restore. */
     public static ProjectPolicy of(ClusterState state, Project project) {
-        ProjectPolicy own = of(state, project.node());
+        ProjectPolicy own = project.node().getProjectNames().getApprovedList().contains(project.name())
+                ? APPROVED
+                : of(state, project.node());
         return ProtectedProjects.on(state, project.node().getId(), project.name())
                 .map(VolumeRecord::getProject)
                 .filter(record -> !record.getFirstNodeId().equals(project.node().getId()))
@@ -49,7 +49,7 @@ public enum ProjectPolicy {
         }
     }
 
-    private static String labelOf(NodeSpec spec) {
+    public static String labelOf(NodeSpec spec) {
         return spec.getAnnotations().getLabelsOrDefault(SkepLabel.PROJECTS.key(), "");
     }
 

@@ -28,6 +28,7 @@ final class NodeClaims {
         }
         return claimed.on(nodeId).toBuilder()
                 .addAllProjects(ProjectClaims.on(store.state(), nodeId))
+                .setReplaceable(ProjectClaims.isReplaceable(store.state(), nodeId))
                 .build();
     }
 }

@@ -270,7 +270,7 @@ public final class NodeSession {
             told.setProbes(probes);
         }
         StackClaims claims = nodeClaims.on(ports.store(), nodeId);
-        if (claims.getClaimsCount() + claims.getProjectsCount() > 0 && NodeCapabilities.isSkep(node)) {
+        if (claims.getSerializedSize() > 0 && NodeCapabilities.isSkep(node)) {
             told.setStackClaims(claims);
         }
         SessionMessage message = told.build();

@@ -295,6 +295,7 @@ public final class Container implements CommitSource {
 
     /** Starts a task's container, also if it has run before. Only its task calls this. */
     public void startForTask() {
+        gate.homes().requireNotReplaced(record());
         start(true);
     }
 

@@ -7,6 +7,7 @@ import io.skep.common.container.EnvironmentVariables;
 import io.skep.engine.device.NvidiaRuntime;
 import io.skep.engine.gate.HeldData;
 import io.skep.engine.gate.ProjectHomes;
+import io.skep.engine.gate.ReplacementGate;
 import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gate.StartGate;
 import io.skep.engine.gate.StartRefusal;
@@ -97,7 +98,7 @@ public final class Containers {
                 parts.mounts()::findVolume,
                 new StackClaimStore(parts.dockerDataRoot().own()),
                 parts.dockerDataRoot().own(),
-                parts.pipeDirectory().resolveSibling("gate"));
+                parts.pipeDirectory().resolveSibling(ReplacementGate.DIRECTORY));
         this.images = images;
         this.logs = logs;
         this.defaults = usual;

@@ -29,12 +29,14 @@ public final class ProjectHomes {
     private final StackClaimStore claims;
     private final HeldData holds;
     private final Path confirmed;
-    private final long askingEndNanos = System.nanoTime() + ASKING_MAX.toNanos();
+    private final ReplacementGate replacement;
+    private volatile long askingEndNanos = System.nanoTime() + ASKING_MAX.toNanos();
     private Set<String> withoutLease = Set.of();
     private final Map<String, ProjectClaim> applied = new HashMap<>();
 
     /** @param confirmed a directory that outlasts the daemon, but not a reboot */
-    ProjectHomes(StackClaimStore claims, HeldData holds, Path confirmed) {
+    ProjectHomes(StackClaimStore claims, HeldData holds, Path confirmed, ReplacementGate replacement) {
+        this.replacement = replacement;
         this.holds = holds;
         this.claims = claims;
         this.confirmed = confirmed;
@@ -70,13 +72,38 @@ public final class ProjectHomes {
 
     /** Returns when a container's restart policy may apply. */
     public void await(ContainerRecord container) throws InterruptedException {
+        awaitReplacement();
         if (isGated(container)) {
             await(HeldData.projectOf(container));
         }
     }
 
     public void await(String project) throws InterruptedException {
+        awaitReplacement();
         var _ = await(project, Long.MAX_VALUE);
+    }
+
+    private void awaitReplacement() throws InterruptedException {
+        if (replacement.await()) {
+            // The successor's claims have only just arrived.
+            askingEndNanos = System.nanoTime() + ASKING_MAX.toNanos();
+        }
+    }
+
+    /**
+     * Returns when the node has no reason to think that another machine runs its apps.
+     *
+     * @throws EngineException CONFLICT if one has replaced it
+     */
+    public void requireNotReplaced(ContainerRecord container) {
+        try {
+            replacement.refusal().ifPresent(reason -> {
+                throw EngineException.conflict("cannot start container " + container.getName() + ": " + reason);
+            });
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw EngineException.conflict("cannot start container " + container.getName() + ": interrupted");
+        }
     }
 
     private static boolean isGated(ContainerRecord container) {
@@ -89,6 +116,7 @@ public final class ProjectHomes {
      * @throws EngineException CONFLICT if that takes over a minute
      */
     public void require(ContainerRecord container) {
+        requireNotReplaced(container);
         try {
             if (!isGated(container) || await(HeldData.projectOf(container), ASKING_MAX.toNanos())) {
                 return;

@@ -60,7 +60,7 @@ public final class StackClaimStore {
             return;
         }
         try {
-            if (claims.getClaimsCount() + claims.getProjectsCount() > 0) {
+            if (claims.getSerializedSize() > 0) {
                 Files.createDirectories(directory);
                 AtomicFiles.write(file, claims.toByteArray());
             } else if (Files.exists(file)) {

@@ -50,7 +50,11 @@ public final class StartGate {
         this.containers = containers;
         DataLocations locations = new DataLocations(volumes);
         this.holds = new HeldData(directory, locations);
-        this.homes = new ProjectHomes(stackClaims, holds, runDirectory.resolve("confirmed-projects"));
+        this.homes = new ProjectHomes(
+                stackClaims,
+                holds,
+                runDirectory.resolve("confirmed-projects"),
+                new ReplacementGate(stackClaims, runDirectory));
         this.stackData = new StackDataRule(stackClaims, locations);
         this.rules = List.of(stackData, new TaskWriterRule(volumes), new SecondServerRule(locations));
     }

@@ -111,7 +111,8 @@ public final class StateBackupEndpoints {
                     if (rehearsal) {
                         return RehearsalState.isolate(restored, now, new SecureRandom());
                     }
-                    return pause ? ResumedWork.pauseDeployments(restored, now) : restored;
+                    ClusterState replacing = RestoredCluster.asReplacement(restored, now);
+                    return pause ? ResumedWork.pauseDeployments(replacing, now) : replacing;
                 },
                 dryRun));
         return new RestoredState(nodeId, rehearsal, pause, changes, warnings);

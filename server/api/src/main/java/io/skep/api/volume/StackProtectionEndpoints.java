@@ -89,7 +89,7 @@ final class StackProtectionEndpoints {
         ProtectionOptions.set(settings, "standby-dir", request.standbyDir());
         ProtectionOptions.set(settings, "accept-loss", request.acceptLoss());
         ProtectionOptions.set(settings, "pause", request.pause());
-        return settings.build();
+        return settings.setWithAll(present.getWithAll() || request.all()).build();
     }
 
     private ProtectionDetails enable(String stack, ProtectionRequest request, boolean dryRun)

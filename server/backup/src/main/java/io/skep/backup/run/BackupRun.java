@@ -127,7 +127,6 @@ public final class BackupRun {
         Thread watcher = Thread.ofVirtual().name("backup-cancel").start(() -> watch(worker, interrupted));
         try {
             if (isWithinReach(volumes, kinds)) {
-                runner.requireNotSuperseded();
                 waiting.addAll(volumes);
                 runSteps(kinds, limit);
             }
@@ -150,6 +149,9 @@ public final class BackupRun {
     private boolean isWithinReach(List<String> volumes, List<String> kinds) throws InterruptedException {
         Optional<String> failure =
                 BackupRepositories.areSeveral(cluster.localState()) ? runner.tryOpen() : Optional.empty();
+        if (failure.isEmpty()) {
+            failure = runner.findSuccessor();
+        }
         failure.ifPresent(error -> {
             String step = kinds.equals(List.of(BackupStatus.CHECK)) ? BackupStatus.CHECK : ResticSnapshot.STATE;
             var _ = cluster.execute(UpdateBackups.newBuilder()

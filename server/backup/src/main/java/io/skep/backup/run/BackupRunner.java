@@ -10,6 +10,7 @@ import io.skep.backup.restic.OwnerEncryption;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.common.NodeCondition;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.backup.VolumeJobs;
@@ -94,8 +95,15 @@ public final class BackupRunner {
         return Lookups.requireCluster(state).getBackups().getSettings();
     }
 
-    void requireNotSuperseded() throws InterruptedException {
-        TakeoverFence.pass(cluster.localState(), directories);
+    /** Returns why this manager may not write to the repository. */
+    Optional<String> findSuccessor() throws InterruptedException {
+        try {
+            return TakeoverFence.check(cluster.localState(), directories)
+                    .map(found -> NodeCondition.text(found.text(), found.fix()));
+        } catch (IOException _) {
+            // Each step of the run reports that, and is retried.
+            return Optional.empty();
+        }
     }
 
     /** Returns why the repository does not open. */

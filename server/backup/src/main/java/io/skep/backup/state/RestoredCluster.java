@@ -1,5 +1,6 @@
 package io.skep.backup.state;
 
+import com.google.protobuf.Timestamp;
 import io.skep.backup.file.StateBackup;
 import io.skep.common.Times;
 import io.skep.common.label.ShutdownRecord;
@@ -23,6 +24,8 @@ import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 
 /** Turns the state in a backup into the state that a new manager starts with. */
@@ -91,17 +94,36 @@ public final class RestoredCluster {
         return transaction.commit();
     }
 
+    /** Returns a prepared state for a new machine that takes the place of the former ones. */
+    public static ClusterState asReplacement(ClusterState restored, Instant now) {
+        Cluster cluster = Lookups.requireCluster(restored);
+        Transaction transaction = new Transaction(restored, now);
+        transaction.put(
+                Kind.CLUSTER,
+                cluster.toBuilder()
+                        .setRestoredAt(afterLastReplacement(cluster, now))
+                        .build());
+        return transaction.commit();
+    }
+
+    /** The order of replacements must not depend on the clocks. */
+    private static Timestamp afterLastReplacement(Cluster cluster, Instant now) {
+        return Times.of(Collections.max(List.of(
+                now,
+                Times.of(cluster.getTakeover().getAt()).plusSeconds(1),
+                Times.of(cluster.getRestoredAt()).plusSeconds(1))));
+    }
+
     /** Like {@link #prepare}, for a node of that cluster. Managers whose state lacks this takeover yield to it. */
     public static ClusterState takenOverBy(String nodeId, StateBackup backup, Instant now) {
         ClusterState restored = prepare(backup, TAKEOVER_WORKER_TIMEOUT, now);
-        Instant earliest = Times.of(backup.cluster().getTakeover().getAt()).plusSeconds(1);
         Transaction transaction = new Transaction(restored, now);
         ReplicaCommands.adoptSurvivors(transaction, now, backup.state(), nodeId);
         transaction.put(
                 Kind.CLUSTER,
                 Lookups.requireCluster(restored).toBuilder()
                         .setTakeover(ManagerTakeover.newBuilder()
-                                .setAt(Times.of(now.isBefore(earliest) ? earliest : now))
+                                .setAt(afterLastReplacement(backup.cluster(), now))
                                 .setManagerId(nodeId))
                         .build());
         return transaction.commit();

@@ -2,8 +2,6 @@ package io.skep.e2e.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
-import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
@@ -12,7 +10,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -82,7 +79,6 @@ final class LedgerServer implements AutoCloseable {
     final LabHost host;
     private final LabRegistry registry;
     private final ServerSocket acknowledgements;
-    private final HttpServer webhook = HttpServer.create();
     private final List<String> acknowledged = new CopyOnWriteArrayList<>();
 
     enum FileSystem {
@@ -127,19 +123,7 @@ final class LedgerServer implements AutoCloseable {
 
     /** Adds a notification channel, and returns the messages that it gets. */
     List<String> notifications() throws IOException {
-        List<String> messages = new CopyOnWriteArrayList<>();
-        webhook.bind(new InetSocketAddress(machines.lab.gateway(), 0), 0);
-        webhook.createContext("/", exchange -> {
-            try (exchange) {
-                messages.add(
-                        JsonView.read(exchange.getRequestBody().readAllBytes()).text("body"));
-                exchange.sendResponseHeaders(200, -1);
-            }
-        });
-        webhook.start();
-        sh("skep notify add hook webhook http://%s:%d --delay 1s"
-                .formatted(machines.lab.gateway(), webhook.getAddress().getPort()));
-        return messages;
+        return machines.notifications(host);
     }
 
     private void listen() {
@@ -222,7 +206,6 @@ final class LedgerServer implements AutoCloseable {
     public void close() throws IOException, InterruptedException {
         try (machines;
                 registry) {
-            webhook.stop(0);
             acknowledgements.close();
         }
     }

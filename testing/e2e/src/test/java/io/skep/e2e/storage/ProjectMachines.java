@@ -1,14 +1,19 @@
 package io.skep.e2e.storage;
 
+import com.sun.net.httpserver.HttpServer;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
 /** Hosts that each have their own directory of projects under the same path, on a disk that can lose power. */
@@ -16,6 +21,7 @@ final class ProjectMachines implements AutoCloseable {
     final Lab lab;
     final LabSwarm swarm;
     final Path apps;
+    private final List<HttpServer> webhooks = new ArrayList<>();
 
     ProjectMachines(String prefix) {
         lab = new Lab(prefix);
@@ -55,6 +61,26 @@ final class ProjectMachines implements AutoCloseable {
         boot(host);
     }
 
+    /** Adds a notification channel, and returns the messages that it gets. */
+    List<String> notifications(LabHost manager) throws IOException {
+        List<String> messages = new CopyOnWriteArrayList<>();
+        HttpServer webhook = HttpServer.create(new InetSocketAddress(lab.gateway(), 0), 0);
+        webhooks.add(webhook);
+        webhook.createContext("/", exchange -> {
+            try (exchange) {
+                messages.add(
+                        JsonView.read(exchange.getRequestBody().readAllBytes()).text("body"));
+                exchange.sendResponseHeaders(200, -1);
+            }
+        });
+        webhook.start();
+        sh(
+                manager,
+                "skep notify add hook webhook http://%s:%d --delay 1s"
+                        .formatted(lab.gateway(), webhook.getAddress().getPort()));
+        return messages;
+    }
+
     String sh(LabHost host, String script) {
         return attempt(host, script).expect();
     }
@@ -78,6 +104,7 @@ final class ProjectMachines implements AutoCloseable {
 
     @Override
     public void close() {
+        webhooks.forEach(webhook -> webhook.stop(0));
         lab.close();
     }
 }

@@ -78,7 +78,7 @@ final class ProjectPair implements AutoCloseable {
         }
         String protect = "skep app protect ledger -y "
                 + switch (round.form()) {
-                    case HOME_MANAGES -> "--share-state --password-file ../password";
+                    case HOME_MANAGES -> "--password-file ../password";
                     case STANDBY_MANAGES, BOTH_MANAGE -> "";
                     case WITNESS -> "--accept-loss 1h";
                 };

@@ -132,9 +132,8 @@ final class ProjectProtectionTest {
                 .containsPattern("wiki +\\S+/settings +backup");
         assertHas(standby, "first");
         standby.awaitPage("8083", "saved");
-        assertThat(sh(standby, "skep app policy " + standby.name() + " approved; skep backup run 2>&1"))
-                .contains("so its last backup stays");
-        assertThat(refusal(home, "skep backup run")).contains("another node took over from this manager");
+        assertThat(sh(standby, "skep backup run 2>&1")).contains("so its last backup stays");
+        assertThat(refusal(home, "skep backup run")).contains("another machine took over from this manager");
 
         home.reconnect();
         Await.untilPrintsOnly(() -> home.docker("ps", "--all", "--quiet", "--filter=name=notes"), "");

@@ -64,8 +64,8 @@ final class TakeoverTest {
     void aWorkerTakesOverWithTheSharedStateAndTheOldManagerRejoins() {
         deploy("album");
         swarm.join(standby, "worker");
-        assertThat(sh(home, "skep app protect album -y").expect()).contains("needs the cluster state");
-        assertThat(sharedState(standby)).isEqualTo("404");
+        assertThat(sh(home, "skep app protect album -y").expect()).containsPattern("Its password is \\w{32}");
+        assertThat(sharedState(standby)).isEqualTo("200");
         sh(home, "skep app protect album -y --share-state --password-file password")
                 .expect();
         assertProtectWaitsForTheSharedState();

@@ -2,6 +2,7 @@ package io.skep.control.data.move;
 
 import io.skep.control.data.volume.CpuShortfall;
 import io.skep.control.data.volume.DataArchitecture;
+import io.skep.control.data.volume.DatabaseServices;
 import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -60,8 +61,17 @@ public final class MoveTargets {
     /** Returns why a drain must not choose a node, or null. An idle service never holds back a running one. */
     @Nullable
     String rejection(Node node) {
+        if (DataArchitecture.differs(state, group.sourceId(), node.getId()) && hasDatabase()) {
+            return "it has another CPU architecture, on which a database can give wrong results; to accept that, use \"skep volume move\"";
+        }
         String rejection = group.rejection(state, node, check);
         return rejection == null && group.tasks().isEmpty() ? idleRejection(node) : rejection;
+    }
+
+    private boolean hasDatabase() {
+        return Stream.concat(group.tasks().stream(), idle.stream())
+                .flatMap(task -> Stream.ofNullable(state.services().get(task.getServiceId())))
+                .anyMatch(service -> DatabaseServices.isDatabase(state, service));
     }
 
     /** Each is checked alone, because they need not ever run at the same time. */

@@ -22,8 +22,7 @@ final class Survivors {
     static String fix(ClusterState state, String lostId, ProtectionAdvice advice) {
         return standbys(state, lostId).findAny().isEmpty()
                 ? advice.forQuorum()
-                : "give the standby the cluster state with \"skep app protect NAME --share-state\", or "
-                        + advice.forQuorum();
+                : "give the standby the cluster state with \"skep app protect --all\", or " + advice.forQuorum();
     }
 
     private static Stream<Node> standbys(ClusterState state, String lostId) {

@@ -2,6 +2,7 @@ package io.skep.control.deployment.update;
 
 import io.skep.common.image.UpdatedImages;
 import io.skep.control.data.mount.MountData;
+import io.skep.control.data.volume.DatabaseServices;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;

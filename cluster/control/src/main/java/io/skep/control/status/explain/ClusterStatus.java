@@ -42,7 +42,10 @@ public final class ClusterStatus {
     private static final int EXPLAINED_MAX = 100;
     private static final int DETAILS_MAX = 5;
     private static final Set<String> CRITICAL_CONDITIONS = Set.of(
-            NodeCondition.Type.DISK_FULL.id(), NodeCondition.Type.LAN_DNS.id(), NodeCondition.Type.MANAGER_FAILED.id());
+            NodeCondition.Type.REPLACED.id(),
+            NodeCondition.Type.DISK_FULL.id(),
+            NodeCondition.Type.LAN_DNS.id(),
+            NodeCondition.Type.MANAGER_FAILED.id());
 
     private final ClusterState state;
     private final ClusterState visible;

@@ -495,6 +495,6 @@ final class ProjectProtectionRulesTest {
         assertThat(verdict().verdict() == AppVerdict.Kind.WAITS)
                 .as(verdict().toString())
                 .isNotEqualTo(hasState);
-        assertThat(verdict().toString()).contains(hasState ? "skep recover" : "--share-state");
+        assertThat(verdict().toString()).contains(hasState ? "skep recover" : "skep app protect --all");
     }
 }

@@ -12,10 +12,12 @@ import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.activity.ActivityLeases;
 import io.skep.control.data.mount.MountData;
+import io.skep.control.data.move.VolumeDrainer;
 import io.skep.control.data.replica.ReplicatedCluster;
 import io.skep.control.data.verdict.LossPreview;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.TaskStates;
+import io.skep.control.service.scheduler.NodeFit;
 import io.skep.control.status.explain.ReplicaFindings;
 import io.skep.store.Kind;
 import io.skep.wire.BindSource;
@@ -88,6 +90,23 @@ final class DataMovesTest {
         cluster.setAvailability("c", Availability.ACTIVE);
         assertThat(previewDrain().warnings()).isEmpty();
         drain();
+        assertThat(target("data")).isEqualTo("c");
+    }
+
+    @Test
+    void aDatabaseWaitsForANodeOfItsArchitecture() {
+        makeBArm();
+        nodes.deploy("db", "pinned", "data");
+        update("db", spec -> spec.getTaskBuilder().getContainerBuilder().setImage("postgres:17"));
+        nodes.settle();
+        cluster.setAvailability("c", Availability.PAUSE);
+        drain();
+        assertThat(target("data")).isEmpty();
+        assertThat(VolumeDrainer.obstacle(cluster.state(), nodes.volume("data"), NodeFit.RULES))
+                .contains("another CPU architecture");
+
+        cluster.setAvailability("c", Availability.ACTIVE);
+        nodes.idle();
         assertThat(target("data")).isEqualTo("c");
     }
 

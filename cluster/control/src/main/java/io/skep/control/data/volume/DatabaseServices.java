@@ -1,6 +1,6 @@
-package io.skep.control.deployment.update;
+package io.skep.control.data.volume;
 
-import io.skep.common.image.UpdatedImages;
+import io.skep.common.image.ReferenceGrammar;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.model.TaskSockets;
 import io.skep.store.ClusterState;
@@ -12,10 +12,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Recognizes a database server, whose data its clients may migrate. Any one sign suffices, because an owner may have
- * built the image, or changed the port or the directory.
+ * Recognizes a database server, whose data its clients may migrate, and whose files depend on the CPU. Any one sign
+ * suffices, because an owner may have built the image, or changed the port or the directory.
  */
-final class DatabaseServices {
+public final class DatabaseServices {
     /** A word in the last part of an image's name, as in {@code bitnami/postgresql-repmgr}. */
     private static final Pattern PRODUCT = Pattern.compile("postgres(ql)?|postgis|pgvecto|pgvector|timescaledb|spilo"
             + "|mysql|mariadb|percona|mssql|mongo(db)?|ferretdb|redis|valkey|keydb|dragonfly|couchdb|couchbase"
@@ -30,7 +30,7 @@ final class DatabaseServices {
 
     private DatabaseServices() {}
 
-    static boolean isDatabase(ClusterState state, Service service) {
+    public static boolean isDatabase(ClusterState state, Service service) {
         return hasProductName(service.getSpec().getTask().getContainer().getImage())
                 || MountData.declared(service).stream()
                         .anyMatch(data -> DATA_DIRECTORY.matcher(data.target()).matches())
@@ -42,7 +42,7 @@ final class DatabaseServices {
     }
 
     private static boolean hasProductName(String image) {
-        String repository = UpdatedImages.repository(image);
+        String repository = ReferenceGrammar.split(image).path();
         return Arrays.stream(
                         repository.substring(repository.lastIndexOf('/') + 1).split("[-_.]", -1))
                 .anyMatch(PRODUCT.asMatchPredicate());

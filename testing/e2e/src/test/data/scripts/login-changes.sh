@@ -16,4 +16,6 @@ result 'open after the broken update' whether within 20 is_open 1
 LOGIN=all TAG=2 exit_code 'add the login' skep stack deploy
 result 'open with the login' whether is_open 2
 TAG=2 exit_code 'remove the login' skep stack deploy
+result 'open after the refusal' whether is_open 2
+TAG=2 exit_code 'confirm that' skep stack deploy --yes
 result 'open without the login' whether await is_open 2

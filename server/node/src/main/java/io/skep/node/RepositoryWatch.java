@@ -1,5 +1,7 @@
 package io.skep.node;
 
+import com.google.common.collect.Comparators;
+
 import io.skep.backup.run.TakeoverFence;
 import io.skep.control.project.ProjectClaims;
 import io.skep.manager.Manager;
@@ -16,7 +18,8 @@ import org.slf4j.LoggerFactory;
  */
 final class RepositoryWatch {
     private static final Logger LOG = LoggerFactory.getLogger(RepositoryWatch.class);
-    private static final Duration RETRY = Duration.ofMinutes(1);
+    private static final Duration RETRY_MIN = Duration.ofSeconds(15);
+    private static final Duration RETRY_MAX = Duration.ofHours(1);
     private static final Duration ELECTION_TIME = Duration.ofSeconds(3);
 
     private final NodeSettings settings;
@@ -42,9 +45,9 @@ final class RepositoryWatch {
         if (role.awaitManager(RunningNode.COMMAND_TIMEOUT.toNanos()) == null) {
             return;
         }
-        while (!tryOnce()) {
+        for (Duration delay = RETRY_MIN; !tryOnce(); delay = Comparators.min(delay.multipliedBy(2), RETRY_MAX)) {
             answer.repositoryAsked();
-            if (threads.awaitStop(RETRY)) {
+            if (threads.awaitStop(delay)) {
                 return;
             }
         }

@@ -140,10 +140,10 @@ public final class ProjectClaims {
     }
 
     private static boolean changesManagers(Event<?> event, ClusterState state) {
-        return event.before() instanceof Node before && event.after() instanceof Node after
-                ? before.getRole() != after.getRole()
-                : state.nodes().size() <= 2
-                        || (event.object() instanceof Node node && node.getRole() == NodeRole.MANAGER);
+        if (event.before() instanceof Node before && event.after() instanceof Node after) {
+            return before.getRole() != after.getRole();
+        }
+        return state.nodes().size() <= 2 || (event.object() instanceof Node node && node.getRole() == NodeRole.MANAGER);
     }
 
     private static boolean hasRepository(@Nullable Object cluster) {

@@ -87,7 +87,7 @@ class OfflineAppLoginTest {
         Shell.run("ip", "-n", client.name(), "route", "add", manager.address(), "dev", "eth0", "src", OUTSIDE)
                 .expect();
         manager.exec("ip", "route", "add", OUTSIDE, "via", client.address()).expect();
-        manager.skep("dashboard", "up", "skep.home", "--public-login").expect();
+        manager.skep("dashboard", "up", "skep.home", "--public-login", "--yes").expect();
         cluster.awaitResponse(manager.address(), PasskeyLogin.ORIGIN + "/login.html", "<title>Log in");
         cluster.awaitResponse(manager.address(), "https://api.home", "<title>Notes");
         return cluster;

@@ -94,7 +94,7 @@ class UsersUpgradeTest {
         assertThat(skep("user ls").err()).contains("credentials of ben have different roles");
         assertThat(skep("user invite ben").expectFailure()).contains("skep user role ben");
         assertThat(skep("user invite carla").expect()).contains("carla as guest");
-        assertThat(skep("user invite dora").expect()).contains("dora as guest");
+        assertThat(skep("user invite dora --all-apps").expect()).contains("dora as guest");
         assertThat(skep("user invite zoe").expect()).contains("zoe as admin");
     }
 
@@ -106,6 +106,7 @@ class UsersUpgradeTest {
         owner.press("Users");
         owner.awaitText("operator of blog and");
         owner.press("Change role");
+        owner.fill("Apps", "all");
         owner.awaitCommand("skep user role ben guest");
         owner.press("Change role");
         owner.awaitText("ben is now guest.", "passkey as guest");

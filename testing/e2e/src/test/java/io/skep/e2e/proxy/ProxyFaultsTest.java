@@ -244,7 +244,7 @@ class ProxyFaultsTest {
             Await.untilPrints(() -> requestFrom(cluster, client, outside), FORBIDDEN);
         }
         Await.untilPrints(() -> requestFrom(cluster, client, "2001:db8:1::2"), "x-forwarded-for: 2001:db8:1::2");
-        node.skep("proxy", "up", "--lan-subnet=203.0.113.0/24").expect();
+        node.skep("proxy", "up", "--lan-subnet=203.0.113.0/24", "--yes").expect();
         assertThat(requestFrom(cluster, client, "203.0.113.2").out()).contains("app: web");
         assertThat(requestFrom(cluster, client, "2001:db8:2::2").out()).startsWith(FORBIDDEN);
         node.docker("service", "update", "-d", "--label-add=io.skep.proxy.access=public", "web")

@@ -1,7 +1,6 @@
 package io.skep.node;
 
 import com.google.common.collect.Comparators;
-
 import io.skep.backup.run.TakeoverFence;
 import io.skep.control.project.ProjectClaims;
 import io.skep.manager.Manager;

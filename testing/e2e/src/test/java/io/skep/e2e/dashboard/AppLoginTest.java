@@ -111,7 +111,8 @@ class AppLoginTest {
             guest.run(OPEN_SOCKET);
             guest.awaitText("socket echoes");
             // This reloads HAProxy, and leaves the socket in the replaced process.
-            manager.skep("dashboard", "up", "skep.home", "--public-login", "--yes").expect();
+            manager.skep("dashboard", "up", "skep.home", "--public-login", "--yes")
+                    .expect();
             String other = token(cluster, "carl");
             manager.skep("user", "rm", "carl").expect();
             assertThat(get(cluster, PHOTOS, other)).contains(UNAUTHORIZED);

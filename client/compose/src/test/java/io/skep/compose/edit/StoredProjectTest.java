@@ -170,7 +170,8 @@ class StoredProjectTest {
                 new StoredProject("shop", before, deployed),
                 new StoredProject("shop", after, deployed),
                 new Diagnostics())) {
-            return new EditedModel(convert(before, deployed), convert(after, deployed), deployed, shipments)
+            return new EditedModel(
+                            convert(before, deployed), convert(after, deployed), deployed, shipments, LastRun.NONE)
                     .build(List.of());
         }
     }

@@ -1,6 +1,5 @@
 package io.skep.provision.recover;
 
-import io.skep.wire.ReplicaPair;
 import io.skep.apitypes.backup.SurvivorStatus;
 import io.skep.apitypes.backup.SurvivorStatus.KeptCopy;
 import io.skep.backup.file.StateBackup;
@@ -18,6 +17,7 @@ import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.ProjectBackup;
 import io.skep.wire.ProjectContainer;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReportedProject;
 import io.skep.wire.Service;
 import io.skep.wire.Task;

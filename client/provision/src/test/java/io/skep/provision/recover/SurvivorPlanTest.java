@@ -1,6 +1,5 @@
 package io.skep.provision.recover;
 
-import io.skep.wire.ReplicaPair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.backup.SurvivorStatus;
@@ -17,6 +16,7 @@ import io.skep.wire.CompleteCopy;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.List;

@@ -284,7 +284,12 @@ public final class Container implements CommitSource {
     /** Starts the container at a user's request. With AutoRemove, it is removed if the start fails. */
     public void start() {
         freezer.awaitBriefPause();
-        gate.homes().require(record());
+        try {
+            gate.homes().require(record());
+        } catch (EngineException e) {
+            removeAfterFailedStart();
+            throw e;
+        }
         gate.updates().starting(record());
         boolean stopped =
                 stored.status() == ContainerStatus.EXITED && record().getState().getStopRequested();
@@ -337,10 +342,15 @@ public final class Container implements CommitSource {
         }
         if (failure != null) {
             onStartFailed.run();
-            if (record().getHostConfig().getAutoRemove()) {
-                context.executor().execute(this::autoRemove);
-            }
+            removeAfterFailedStart();
             throw failure;
+        }
+    }
+
+    /** {@code docker run --rm} waits for this before it prints the error. */
+    private void removeAfterFailedStart() {
+        if (record().getHostConfig().getAutoRemove()) {
+            context.executor().execute(this::autoRemove);
         }
     }
 

@@ -85,7 +85,7 @@ class AppLoginTest {
                 opensOnlyItsRoute(cluster, credential);
             }
             guest.open("https://nas.home");
-            guest.awaitText("anna was not invited to nas.home");
+            guest.awaitText("No access to nas.home");
             assertThat(get(cluster, PHOTOS, token, "-uanna:of-the-app")).contains("authorization: Basic");
             assertThat(get(cluster, PHOTOS, cookie)).containsPattern("(?m)^cookie: a=1; b=2$");
             assertThat(get(cluster, "https://open.apps.home", "-HRemote-User: ben"))

@@ -30,9 +30,9 @@ final class SecondMachineTest {
                 stop_signal: SIGKILL
                 restart: unless-stopped
                 command: sh -c 'echo start >>/starts/log; sync; exec httpd -f -h /files'
-                ports: ["%s:80"]
+                ports: ["PORT:80"]
                 volumes: ["./files:/files", "./starts:/starts"]
-                labels: {io.skep.proxy.host: %s.lab.internal, io.skep.proxy.port: "80"}
+                labels: {io.skep.proxy.host: NAME.lab.internal, io.skep.proxy.port: "80"}
             """;
 
     private final ProjectMachines machines = new ProjectMachines("second");
@@ -55,7 +55,8 @@ final class SecondMachineTest {
     }
 
     private void deploy(LabHost host, String name, String port) throws IOException {
-        Files.writeString(machines.lab.state().resolve(name + ".yaml"), APP.formatted(port, name));
+        String file = APP.replace("PORT", port).replace("NAME", name);
+        Files.writeString(machines.lab.state().resolve(name + ".yaml"), file);
         machines.sh(
                 host,
                 "mkdir -p %1$s/files; cd %1$s; cp ../../%1$s.yaml compose.yaml; printf first >files/index.html; compose up -d"

@@ -155,7 +155,7 @@ final class TakeoverTest {
         powerOff(home);
         assertThat(sh(standby, RECOVER + repository).expect())
                 .containsPattern("copied +copied_data +copy on ")
-                .containsPattern("saved +saved_data +backup ")
+                .containsPattern("saved +saved_data +backup, or else copy on ")
                 .containsPattern("single +single_data +backup ");
         assertThat(inTask(standby, "copied", "ls /data; cat /settings/title"))
                 .isEqualTo("first\nsecond\nthird\nholidays");

@@ -1,5 +1,6 @@
 package io.skep.control.data.verdict;
 
+import io.skep.common.text.ShellWords;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
@@ -24,19 +25,21 @@ public final class UnprotectedApps {
                 .noneMatch(choice -> choice.getSettings().getWithAll())) {
             return List.of();
         }
-        Stream<Subject> stacks = ClusterApp.all(state).stream()
+        Stream<Finding> stacks = ClusterApp.all(state).stream()
                 .filter(app -> app.isStack() && !ProtectedMounts.isProtected(state, app.name()))
-                .map(app -> Subject.stack(app.name()));
-        Stream<Subject> projects = Project.all(state).stream()
+                .map(app -> finding(Subject.stack(app.name()), app.name()));
+Stream<Finding> projects = Project.all(state).stream()
                 .filter(project -> !ProtectedMounts.isProtected(state, StackLabels.PROJECT + project.name()))
-                .map(FindingSubjects::of);
-        return Stream.concat(stacks, projects)
-                .map(app -> new Finding(
+                .map(project -> finding(FindingSubjects.of(project), project.name()));
+return Stream.concat(stacks, projects).toList();
+}
+
+private static Finding finding(Subject app, String name) {
+return new Finding(
                         FindingCode.APP_NOT_PROTECTED,
                         Severity.WARNING,
                         app,
                         "it has no standby, unlike the apps that were there when you protected all",
-                        new Hint("protect it too", "skep app protect --all")))
-                .toList();
+                        new Hint("protect it too", "skep app protect " + ShellWords.quote(name)));
     }
 }

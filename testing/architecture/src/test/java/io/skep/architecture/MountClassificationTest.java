@@ -68,6 +68,7 @@ final class MountClassificationTest {
             "DataUsers",
             // Their package comes before that of MountData.
             "ConvertedBinds",
+            "FormerServices",
             "HostOptionSupport",
             "NearGroups",
             "ObjectLabels",

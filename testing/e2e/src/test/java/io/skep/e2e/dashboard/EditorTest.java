@@ -251,7 +251,7 @@ class EditorTest {
         deploy("diary");
         manager.docker("exec", "diary_web.1", "sh", "-c", "echo row >/data/rows")
                 .expect();
-        manager.skep(
+        manager.docker(
                         "service",
                         "update",
                         "--label-add=io.skep.proxy.host=diary.home",

@@ -1,12 +1,12 @@
 package io.skep.control.data.verdict;
 
-import io.skep.common.text.ShellWords;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.project.Project;
 import io.skep.control.status.explain.FindingSubjects;
@@ -28,18 +28,18 @@ public final class UnprotectedApps {
         Stream<Finding> stacks = ClusterApp.all(state).stream()
                 .filter(app -> app.isStack() && !ProtectedMounts.isProtected(state, app.name()))
                 .map(app -> finding(Subject.stack(app.name()), app.name()));
-Stream<Finding> projects = Project.all(state).stream()
+        Stream<Finding> projects = Project.all(state).stream()
                 .filter(project -> !ProtectedMounts.isProtected(state, StackLabels.PROJECT + project.name()))
                 .map(project -> finding(FindingSubjects.of(project), project.name()));
-return Stream.concat(stacks, projects).toList();
-}
+        return Stream.concat(stacks, projects).toList();
+    }
 
-private static Finding finding(Subject app, String name) {
-return new Finding(
-                        FindingCode.APP_NOT_PROTECTED,
-                        Severity.WARNING,
-                        app,
-                        "it has no standby, unlike the apps that were there when you protected all",
-                        new Hint("protect it too", "skep app protect " + ShellWords.quote(name)));
+    private static Finding finding(Subject app, String name) {
+        return new Finding(
+                FindingCode.APP_NOT_PROTECTED,
+                Severity.WARNING,
+                app,
+                "it has no standby, unlike the apps that were there when you protected all",
+                new Hint("protect it too", "skep app protect " + ShellWords.quote(name)));
     }
 }

@@ -71,7 +71,11 @@ final class ClusterAddCommand implements Callable<Integer> {
                 InventoryEditor.add(
                         options.file(),
                         InventoryProbe.probeAs(
-                                Objects.requireNonNullElse(role, Role.WORKER), targets, connector, progress));
+                                Objects.requireNonNullElse(role, Role.WORKER),
+                                targets,
+                                options.inventory(terminal),
+                                connector,
+                                progress));
                 progress.note("Added to " + options.file() + ": "
                         + targets.stream().map(SshTarget::address).collect(Collectors.joining(", ")));
             }

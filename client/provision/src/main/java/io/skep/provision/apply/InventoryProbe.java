@@ -6,10 +6,12 @@ import io.skep.provision.host.HostDriver;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SwarmFacts;
+import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
 import io.skep.provision.plan.AddressPlanner;
+import io.skep.provision.plan.PortableSettings;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.provision.ssh.ThisHost;
 import java.io.IOException;
@@ -53,16 +55,28 @@ public final class InventoryProbe {
             Role role = probed.isManager() || (probed.engine() == EngineKind.SKEP && vacancies-- > 0)
                     ? Role.MANAGER
                     : Role.WORKER;
-            hosts.add(propose(target, probed.witness() ? Role.WITNESS : role, probed, connector, progress));
+            hosts.add(propose(
+                    target,
+                    probed.witness() ? Role.WITNESS : role,
+                    probed,
+                    PortableSettings.NONE,
+                    connector,
+                    progress));
         }
         return hosts;
     }
 
     /** Proposes further hosts for an existing file. */
     public static List<InventoryHost> probeAs(
-            Role role, List<SshTarget> targets, HostConnector connector, ProvisionProgress progress)
+            Role role,
+            List<SshTarget> targets,
+            Inventory inventory,
+            HostConnector connector,
+            ProvisionProgress progress)
             throws IOException {
         Map<SshTarget, Probed> found = observe(targets, connector);
+        PortableSettings settings =
+                role == Role.WITNESS ? PortableSettings.NONE : ofFirstManager(inventory, connector, progress);
         List<InventoryHost> hosts = new ArrayList<>();
         for (SshTarget target : targets) {
             Probed probed = Objects.requireNonNull(found.get(target));
@@ -70,9 +84,25 @@ public final class InventoryProbe {
                 throw new IOException(target.address() + " runs Docker, but a " + role.text()
                         + " must run Skep; add it as a worker, or disable Docker there");
             }
-            hosts.add(propose(target, role, probed, connector, progress));
+            hosts.add(propose(target, role, probed, settings, connector, progress));
         }
         return hosts;
+    }
+
+    private static PortableSettings ofFirstManager(
+            Inventory inventory, HostConnector connector, ProvisionProgress progress) {
+        for (InventoryHost host : inventory.hosts()) {
+            if (host.role() == Role.MANAGER) {
+                try {
+                    Probed probed = Objects.requireNonNull(
+                            observe(List.of(host.target()), connector).get(host.target()));
+                    return PortableSettings.of(inventory, host, probed.facts());
+                } catch (IOException e) {
+                    progress.note("warning: failed to read the daemon settings of " + e.getMessage());
+                }
+            }
+        }
+        return PortableSettings.NONE;
     }
 
     private static Map<SshTarget, Probed> observe(List<SshTarget> targets, HostConnector connector) throws IOException {
@@ -115,7 +145,12 @@ public final class InventoryProbe {
     }
 
     private static InventoryHost propose(
-            SshTarget target, Role role, Probed probed, HostConnector connector, ProvisionProgress progress) {
+            SshTarget target,
+            Role role,
+            Probed probed,
+            PortableSettings portable,
+            HostConnector connector,
+            ProvisionProgress progress) {
         HostFacts facts = probed.facts();
         String detected = AddressPlanner.advertised(
                 new InventoryHost(target, role, probed.engine(), "", Map.of(), Map.of()), facts);
@@ -128,10 +163,12 @@ public final class InventoryProbe {
                         && facts.machine().owns(detected)
                 ? new SshTarget(detected, target.user(), 0)
                 : target;
-        InventoryHost host = new InventoryHost(listed, role, probed.engine(), advertise, Map.of(), Map.of());
+        Map<String, Object> settings = probed.engine() == EngineKind.SKEP ? portable.missingOn(facts) : Map.of();
+        InventoryHost host = new InventoryHost(listed, role, probed.engine(), advertise, Map.of(), settings);
         progress.note(target.address() + ": " + facts.machine().operatingSystem() + ", "
                 + facts.machine().architecture() + ", " + AddressPlanner.advertised(host, facts) + ": "
-                + host.engine().text() + " " + role.text());
+                + host.engine().text() + " " + role.text()
+                + (settings.isEmpty() ? "" : ", with the manager's " + String.join(", ", settings.keySet())));
         return host;
     }
 }

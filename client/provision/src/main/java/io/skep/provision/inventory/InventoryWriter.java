@@ -1,12 +1,13 @@
 package io.skep.provision.inventory;
 
+import io.skep.http.JsonText;
 import java.util.List;
 
 /** Writes a first {@code cluster.yaml}, with comments that show the optional keys. */
 public final class InventoryWriter {
     private InventoryWriter() {}
 
-    /** Returns the text of the file. The hosts' labels and daemon settings are not written. */
+    /** Returns the text of the file. The hosts' labels are not written. */
     public static String write(String name, List<InventoryHost> hosts) {
         StringBuilder text = new StringBuilder("# Edit this file, then run: skep cluster apply\n");
         text.append("name: ").append(scalar(name)).append("\n\nhosts:\n");
@@ -31,7 +32,8 @@ public final class InventoryWriter {
                 + (user.isEmpty() ? "" : "  user: " + scalar(user) + "\n")
                 + "  role: " + host.role().text() + "\n  engine: "
                 + host.engine().text() + "\n"
-                + (host.advertise().isEmpty() ? "" : "  advertise: " + scalar(host.advertise()) + "\n");
+                + (host.advertise().isEmpty() ? "" : "  advertise: " + scalar(host.advertise()) + "\n")
+                + (host.daemon().isEmpty() ? "" : "  daemon: " + JsonText.compact(host.daemon()) + "\n");
     }
 
     /** Names, addresses and users are validated, and contain no quotes. */

@@ -108,7 +108,7 @@ public final class PlanScenario {
         for (int i = 0; i < facts.size(); i++) {
             InventoryHost host = inventory.hosts().get(i);
             JsonView observed = facts.get(i);
-            hosts.put(host, new HostFacts(machine(observed), daemon(observed), swarm(observed), containers(observed)));
+            hosts.put(host, facts(i));
             if (observed.has("node")) {
                 String address = "192.168.1." + (11 + i);
                 certificates.put(host.name(), new LocalState.ServerCertificate(Set.of(host.name(), address), "issued"));
@@ -143,6 +143,11 @@ public final class PlanScenario {
                 observed,
                 new LocalState(packages, PlanScenario::trust, certificates, contexts, Set.of()),
                 options);
+    }
+
+    HostFacts facts(int index) throws IOException {
+        JsonView observed = facts.get(index);
+        return new HostFacts(machine(observed), daemon(observed), swarm(observed), containers(observed));
     }
 
     public List<ClusterNode> nodes() {

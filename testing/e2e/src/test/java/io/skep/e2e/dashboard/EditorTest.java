@@ -247,7 +247,7 @@ class EditorTest {
 
     @Test
     void aRemovedAppIsDeployedAgainOrItsDataDeleted() {
-        paste("diary", COMPOSE);
+        paste("diary", COMPOSE.replace("sleep 1d", "httpd -f -h /data"));
         deploy("diary");
         manager.docker("exec", "diary_web.1", "sh", "-c", "echo row >/data/rows")
                 .expect();

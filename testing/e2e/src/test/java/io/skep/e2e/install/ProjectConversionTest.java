@@ -146,7 +146,9 @@ final class ProjectConversionTest {
         host.shell("docker exec shop-web-1 hostname >/srv/shop/files/broken").expect();
 
         assertThat(typeFailing(CONVERT + " --timeout 15s"))
-                .contains("shop-web-1 is not running", "runs under Docker Compose as before", "failed and was undone");
+                // The task keeps restarting, so the last check finds it in either state.
+                .containsPattern("shop-web-1 (is not running|has just started, and may keep restarting)")
+                .contains("runs under Docker Compose as before", "failed and was undone");
 
         host.shell("rm /srv/shop/files/broken").expect();
         // The rows of the failed tasks are kept too.

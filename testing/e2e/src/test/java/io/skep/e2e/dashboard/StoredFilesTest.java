@@ -46,7 +46,7 @@ class StoredFilesTest {
             """;
     private static final String VARIABLES = "# Keep this private\nPASSWORD=hunter2\n";
 
-    private final Lab lab = new Lab("stored");
+    private final Lab lab = new Lab("sfiles");
     private final LabHost manager = lab.add(1);
     private final LabHost laptop = lab.add(2);
     private @Nullable Process server;

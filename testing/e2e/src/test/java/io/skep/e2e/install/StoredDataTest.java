@@ -236,9 +236,14 @@ class StoredDataTest {
         }
     }
 
-    /** A later version also lists the host and the plain container, of whose backups nothing is stored. */
+    /**
+     * A later version also lists the host and the plain container, of whose backups nothing is stored. It names the
+     * only repository, and repeats it in a list.
+     */
     private static List<String> withoutUnsavedApps(List<String> lines) {
         return lines.stream()
+                .map(line ->
+                        line.replaceFirst("^backup: (\"Name\":\"main\" (\"Location\":\"[^\"]*\")) \\1", "backup: $2"))
                 .map(line -> line.replaceAll(
                         " \"(Name|App)\":\"(host stored1|(project )?stored1/(keeper|\\.host))\"(?! \"(LastSuccess|Result))",
                         ""))

@@ -5,6 +5,7 @@ import static io.skep.e2e.storage.LedgerServer.WATCHTOWER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -219,7 +220,11 @@ class UpdateRollbackTest {
             server.publish("web:latest", "3", LedgerServer.BREAKS);
             server.sh("sed -i 's/^  web:/&\\n    deploy: {update_config: {failure_action: rollback}}/' compose.yaml");
             server.attempt(update);
-            Await.untilPrints(() -> server.host.skep("stack", "history", "shop"), "rolled back");
+            Await.untilMatches(
+                    "deployment 6 has ended",
+                    Duration.ofMinutes(2),
+                    () -> server.host.skep("stack", "history", "shop").lines(),
+                    lines -> lines.stream().anyMatch(line -> line.matches("6 .* rolled back .*")));
             assertThat(server.sh("skep app rollback shop --yes")).contains("Rolled shop back, with its data");
             assertThat(server.sh("skep exec -T shop_db psql -h localhost -U postgres -Atc 'select n from rows'")
                             .lines())

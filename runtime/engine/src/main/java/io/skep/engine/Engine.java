@@ -27,6 +27,7 @@ import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.file.LayeredFileReader;
+import io.skep.engine.gate.ReplacementGate;
 import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gate.UpdateWatch;
 import io.skep.engine.gc.DiskCollector;
@@ -148,6 +149,7 @@ public final class Engine implements AutoCloseable {
     private final VolumePlugins volumePlugins =
             new VolumePlugins(VolumePlugins.SOCKETS, VolumePlugins.SPECS, loops, executor);
     private final WriterFences fences;
+    private final ReplacementGate replacement;
     private final CdiSpecs cdi;
     private final DeviceMonitor devices;
     private final CacheDirectories cacheDirectories;
@@ -172,6 +174,7 @@ public final class Engine implements AutoCloseable {
     public Engine(EngineSettings settings, NodeConditions conditions) throws IOException {
         this.conditions = conditions;
         this.settings = settings;
+        replacement = new ReplacementGate(stackClaims(), settings.execRoot().resolve(ReplacementGate.DIRECTORY));
         cacheDirectories = new CacheDirectories(
                 settings.dataRoot().resolve("engine").resolve("build-folders"),
                 InstantSource.system(),
@@ -323,6 +326,11 @@ public final class Engine implements AutoCloseable {
         return settings.dataRoot().resolve("engine").resolve("volumes");
     }
 
+    /** Takes the node's answer also while the engine is starting. */
+    public ReplacementGate replacement() {
+        return replacement;
+    }
+
     public StackClaimStore stackClaims() {
         return new StackClaimStore(settings.dataRoot().resolve("engine"));
     }
@@ -389,7 +397,8 @@ public final class Engine implements AutoCloseable {
                     return image;
                 },
                 new LogDrivers(directory::directory, loops, executor, LogDrivers.JOURNAL),
-                settings.containers());
+                settings.containers(),
+                replacement);
         DistributionClient registries = new DistributionClient(settings.registries(), System.getenv());
         Images images = new Images(
                 store,

@@ -153,6 +153,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine::volumes,
                 new TaskTrees(engine::containers, engine::volumes, engine::userOf),
                 engine.fences(),
+                engine.replacement(),
                 new EngineVolumeJobs(
                         engine::containers,
                         engine::execs,
@@ -195,6 +196,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             Supplier<Volumes> volumes,
             TaskTrees trees,
             WriterFences fences,
+            ReplacementGate replacement,
             EngineVolumeJobs volumeJobs,
             Path volumesDirectory,
             Path execRoot,
@@ -213,7 +215,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.volumes = new TaskVolumes(volumes, this::containers);
         this.trees = trees;
         this.stackClaims = new StackClaimStore(Objects.requireNonNull(volumesDirectory.getParent()));
-        this.replacement = new ReplacementGate(stackClaims, execRoot.resolve(ReplacementGate.DIRECTORY));
+        this.replacement = replacement;
         this.volumeJobs = volumeJobs;
         this.sharedVolumes = new SharedVolumeAccess(fences);
         this.replicas = new EngineReplicas(volumesDirectory, execRoot, volumes, containers);

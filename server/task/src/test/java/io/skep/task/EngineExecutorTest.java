@@ -114,6 +114,7 @@ final class EngineExecutorTest {
                     engine::volumes,
                     new TaskTrees(engine::containers, engine::volumes, _ -> new ContainerUser(0, 0, List.of(), "/")),
                     engine.fences,
+                    engine.replacement,
                     jobs,
                     engine.fixture.directory.resolve("volumes"),
                     engine.fixture.directory,

@@ -90,13 +90,15 @@ public final class Containers {
      *
      * @param usual the daemon's defaults for containers
      */
-    public Containers(ContainerContext parts, ImageSource images, LogDrivers logs, HostConfig usual)
+    public Containers(
+            ContainerContext parts, ImageSource images, LogDrivers logs, HostConfig usual, ReplacementGate replacement)
             throws IOException {
         this.context = parts;
         this.gate = new StartGate(
                 () -> byId.values().stream().map(Container::record).toList(),
                 parts.mounts()::findVolume,
                 new StackClaimStore(parts.dockerDataRoot().own()),
+                replacement,
                 parts.dockerDataRoot().own(),
                 parts.pipeDirectory().resolveSibling(ReplacementGate.DIRECTORY));
         this.images = images;

@@ -8,13 +8,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the containers of a manager from starting while another machine may have replaced it: after a boot until it has
- * asked, and for as long as it knows of a replacement. The answer is a file, so that the node can give it while the
- * engine is starting, and a restart of the daemon does not ask again. Thread-safe.
+ * asked, and for as long as it knows of a replacement. The answer is also in a file, so that a restart of the daemon
+ * does not ask again. Thread-safe.
  */
 public final class ReplacementGate {
     /** The gate's directory in the daemon's exec-root. */
@@ -23,67 +24,68 @@ public final class ReplacementGate {
     /** After this without an answer, containers start as under Docker. */
     private static final Duration ASKING_MAX = Duration.ofSeconds(20);
 
-    private static final Duration POLL_PERIOD = Duration.ofMillis(100);
-    private static final Duration REPLACED_POLL_PERIOD = Duration.ofSeconds(1);
     private static final Logger LOG = LoggerFactory.getLogger(ReplacementGate.class);
 
     private final StackClaimStore claims;
 
     /** Has the reason why nothing may start, or is empty. */
-    private final Path answer;
+    private final Path file;
 
     private final long askingEndNanos = System.nanoTime() + ASKING_MAX.toNanos();
+    private boolean answered;
+    private Optional<String> refusal = Optional.empty();
 
     /** @param runDirectory does not survive a reboot */
     public ReplacementGate(StackClaimStore claims, Path runDirectory) {
         this.claims = claims;
-        this.answer = runDirectory.resolve("replacement");
+        this.file = runDirectory.resolve("replacement");
+        try {
+            refusal = Optional.of(Files.readString(file)).filter(reason -> !reason.isEmpty());
+            answered = true;
+        } catch (IOException _) {
+            // The node has not asked since the boot.
+        }
     }
 
     /** Lets containers start. */
     public void open() {
-        write("");
+        answer(Optional.empty());
     }
 
     public void close(String reason) {
-        write(reason);
+        answer(Optional.of(reason));
     }
 
-    private synchronized void write(String text) {
-        try {
-            if (!read().equals(Optional.of(text))) {
-                Files.createDirectories(answer.getParent());
-                AtomicFiles.write(answer, text.getBytes(UTF_8));
-            }
-        } catch (IOException e) {
-            LOG.warn("failed to write {}: {}", answer, e.getMessage());
+    private synchronized void answer(Optional<String> reason) {
+        if (answered && refusal.equals(reason)) {
+            return;
         }
-    }
-
-    private Optional<String> read() {
+        answered = true;
+        refusal = reason;
+        notifyAll();
         try {
-            return Optional.of(Files.readString(answer));
-        } catch (IOException _) {
-            return Optional.empty();
+            Files.createDirectories(file.getParent());
+            AtomicFiles.write(file, reason.orElse("").getBytes(UTF_8));
+        } catch (IOException e) {
+            LOG.warn("failed to write {}: {}", file, e.getMessage());
         }
     }
 
     /** Waits while the node is asking, and returns why nothing may start. */
-    public Optional<String> refusal() throws InterruptedException {
-        while (read().isEmpty()
+    public synchronized Optional<String> refusal() throws InterruptedException {
+        while (!answered
                 && askingEndNanos - System.nanoTime() > 0
                 && claims.read().getReplaceable()) {
-            Thread.sleep(POLL_PERIOD);
+            TimeUnit.NANOSECONDS.timedWait(this, askingEndNanos - System.nanoTime());
         }
-        return read().filter(reason -> !reason.isEmpty());
+        return refusal;
     }
 
     /** Returns when containers may start, and whether the node has been replaced until then. */
-    boolean await() throws InterruptedException {
-        boolean wasReplaced = false;
-        while (refusal().isPresent()) {
-            wasReplaced = true;
-            Thread.sleep(REPLACED_POLL_PERIOD);
+    synchronized boolean await() throws InterruptedException {
+        boolean wasReplaced = refusal().isPresent();
+        while (refusal.isPresent()) {
+            wait();
         }
         return wasReplaced;
     }

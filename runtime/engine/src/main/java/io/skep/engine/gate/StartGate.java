@@ -45,16 +45,13 @@ public final class StartGate {
             Supplier<List<ContainerRecord>> containers,
             Function<String, @Nullable Volume> volumes,
             StackClaimStore stackClaims,
+            ReplacementGate replacement,
             Path directory,
             Path runDirectory) {
         this.containers = containers;
         DataLocations locations = new DataLocations(volumes);
         this.holds = new HeldData(directory, locations);
-        this.homes = new ProjectHomes(
-                stackClaims,
-                holds,
-                runDirectory.resolve("confirmed-projects"),
-                new ReplacementGate(stackClaims, runDirectory));
+        this.homes = new ProjectHomes(stackClaims, holds, runDirectory.resolve("confirmed-projects"), replacement);
         this.stackData = new StackDataRule(stackClaims, locations);
         this.rules = List.of(stackData, new TaskWriterRule(volumes), new SecondServerRule(locations));
     }

@@ -13,6 +13,8 @@ import io.skep.containerd.Tar;
 import io.skep.containerd.types.Descriptor;
 import io.skep.engine.EngineEvents;
 import io.skep.engine.device.CdiSpecs;
+import io.skep.engine.gate.ReplacementGate;
+import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.log.LogLine;
 import io.skep.engine.log.LogOptions;
@@ -67,6 +69,8 @@ public final class TestEngine implements AutoCloseable {
     public final ContainerdFixture fixture = new ContainerdFixture();
     final BlockingQueue<EngineEvent> events = new LinkedBlockingQueue<>();
     public final EngineEvents listeners = new EngineEvents();
+    public final ReplacementGate replacement = new ReplacementGate(
+            new StackClaimStore(fixture.directory), fixture.directory.resolve(ReplacementGate.DIRECTORY));
     public final WriterFences fences = new WriterFences(
             fixture.directory.resolve("fences"),
             new SharedRoot(null, new NodeConditions(InstantSource.system())),
@@ -149,7 +153,8 @@ public final class TestEngine implements AutoCloseable {
                     context,
                     (reference, platform) -> image,
                     new LogDrivers(directory::directory, fixture.loops, executor, fixture.directory.resolve("journal")),
-                    HostConfig.getDefaultInstance());
+                    HostConfig.getDefaultInstance(),
+                    replacement);
             execs = new Execs(context);
         }
 

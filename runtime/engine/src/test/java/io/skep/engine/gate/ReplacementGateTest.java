@@ -28,13 +28,14 @@ final class ReplacementGateTest {
     @Test
     void aStartWaitsForTheAnswerWhichOutlastsTheDaemon() throws Exception {
         StackClaims.Builder claims = StackClaims.newBuilder().setReplaceable(true);
-        FutureTask<Optional<String>> start = new FutureTask<>(gate(claims)::refusal);
+        ReplacementGate gate = gate(claims);
+        FutureTask<Optional<String>> start = new FutureTask<>(gate::refusal);
         Thread thread = Thread.ofPlatform().start(start);
         while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
             Thread.onSpinWait();
         }
 
-        gate(claims).close("replaced");
+        gate.close("replaced");
         assertThat(start.get(10, TimeUnit.SECONDS)).contains("replaced");
         assertThat(gate(claims).refusal()).contains("replaced");
         gate(claims).open();

@@ -63,6 +63,7 @@ final class StartGateTest {
                                 .build()
                         : null,
                 claims,
+                new ReplacementGate(claims, root),
                 root,
                 root.resolve("run"));
     }

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -40,12 +42,35 @@ public final class LinuxDatagrams {
     private static final int CONTROL_LEVEL = 8;
     private static final int CONTROL_TYPE = 12;
     private static final int CONTROL_BYTES = 40;
+    private static final int SOCKET_IPV6_ADDRESS = 8;
+    private static final int IPV6_ADDRESS_BYTES = 16;
 
     private static final MemorySegment RECVMSG = NativeCall.function("recvmsg");
     private static final MemorySegment SENDMSG = NativeCall.function("sendmsg");
 
     /** The source and destination of a received datagram, in the kernel's binary format. */
-    public record AddressPair(ByteBuffer remote, ByteBuffer local) {}
+    public record AddressPair(ByteBuffer remote, ByteBuffer local) {
+        /** Only for an IPv6 socket, like {@link #localIpv6}. */
+        public InetAddress remoteIpv6() {
+            return ipv6(remote, SOCKET_IPV6_ADDRESS);
+        }
+
+        public InetAddress localIpv6() {
+            return ipv6(local, 0);
+        }
+
+        private static InetAddress ipv6(ByteBuffer structure, int offset) {
+            byte[] address = new byte[IPV6_ADDRESS_BYTES];
+            if (structure.limit() >= offset + address.length) {
+                structure.get(offset, address);
+            }
+            try {
+                return InetAddress.getByAddress(address);
+            } catch (UnknownHostException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+    }
 
     public record Datagram(AddressPair addresses, ByteBuffer content) {}
 

@@ -68,7 +68,11 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         sandboxes = new SandboxStore(directory);
         validator = new EndpointValidator(networks, networks.settings().bridge().isEnabled());
         endpoints = new SandboxEndpoints(networks, validator, files);
-        ports = new PortPublisher(networks.host(), store, networks.hostNetwork());
+        ports = new PortPublisher(
+                networks.host(),
+                store,
+                networks.hostNetwork(),
+                networks.settings().ipv6Relay());
         links = new LegacyLinks(sandboxes, files);
         resolverWatch = new ResolverWatch(networks, files, sandboxes);
         dns = new SandboxDns(

@@ -1,6 +1,7 @@
 package io.skep.network;
 
 import io.skep.common.EngineException;
+import io.skep.common.network.NetworkSettings;
 import io.skep.common.network.Subnet;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.EndpointSettings;
@@ -50,9 +51,15 @@ final class PortPublisher {
     private final NetworkStore store;
     private final HostNetworkReconciler hostNetwork;
     private final PortReservations ports;
+    private final NetworkSettings.Ipv6Relay ipv6Relay;
     private final Map<String, Sockets> byContainer = new ConcurrentHashMap<>();
 
-    PortPublisher(NetworkNamespace host, NetworkStore store, HostNetworkReconciler hostNetwork) {
+    PortPublisher(
+            NetworkNamespace host,
+            NetworkStore store,
+            HostNetworkReconciler hostNetwork,
+            NetworkSettings.Ipv6Relay ipv6Relay) {
+        this.ipv6Relay = ipv6Relay;
         this.host = host;
         this.store = store;
         this.hostNetwork = hostNetwork;
@@ -60,7 +67,8 @@ final class PortPublisher {
     }
 
     private Sockets sockets(LiveSandbox live) {
-        return byContainer.computeIfAbsent(live.containerId(), _ -> new Sockets(new ArrayList<>(), new RelayedPorts()));
+        return byContainer.computeIfAbsent(
+                live.containerId(), _ -> new Sockets(new ArrayList<>(), new RelayedPorts(ipv6Relay)));
     }
 
     /** Reserves a container's host ports once it has an endpoint for them, and forwards them to its current one. */

@@ -1,5 +1,6 @@
 package io.skep.network;
 
+import io.skep.common.network.NetworkSettings;
 import io.skep.common.network.Subnet;
 import io.skep.engine.record.Sandbox;
 import io.skep.engine.record.SandboxEndpoint;
@@ -31,6 +32,11 @@ final class RelayedPorts implements Closeable {
 
     private final Map<String, PortRelay> relays = new HashMap<>();
     private final List<PortReservations.Reservation> own = new ArrayList<>();
+    private final NetworkSettings.Ipv6Relay clients;
+
+    RelayedPorts(NetworkSettings.Ipv6Relay clients) {
+        this.clients = clients;
+    }
 
     /**
      * Points all relays at the container's current address.
@@ -50,7 +56,10 @@ final class RelayedPorts implements Closeable {
             InetAddress address = Subnet.address(port.getHostIp());
             boolean six = address.getAddress().length == 16;
             boolean bothFamilies = address.equals(ANY) && !port.getIpv4Only();
-            if (target.isEmpty() || port.getProtocol().equals("sctp") || !(six || bothFamilies)) {
+            if (target.isEmpty()
+                    || port.getProtocol().equals("sctp")
+                    || !(six || bothFamilies)
+                    || !(clients == NetworkSettings.Ipv6Relay.ALL_CLIENTS || address.isLoopbackAddress())) {
                 continue;
             }
             InetSocketAddress to = new InetSocketAddress(Subnet.address(target), port.getContainerPort());

@@ -289,7 +289,8 @@ final class FilteredPortsTest {
                 Map.of(),
                 List.of(),
                 List.of(),
-                List.of()));
+                List.of(),
+                NetworkSettings.Ipv6Relay.ALL_CLIENTS));
         engine.networks()
                 .create(CreateNetwork.newBuilder()
                         .setName("six")

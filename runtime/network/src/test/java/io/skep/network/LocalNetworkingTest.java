@@ -666,7 +666,8 @@ final class LocalNetworkingTest {
                 Map.of("bridge", Map.of("com.docker.network.driver.mtu", "1400")),
                 List.of("192.0.2.53"),
                 List.of("shop.example"),
-                List.of("ndots:2"));
+                List.of("ndots:2"),
+                NetworkSettings.Ipv6Relay.ALL_CLIENTS);
     }
 
     private static NetworkSettings.DefaultBridge externalBridge(String link) {

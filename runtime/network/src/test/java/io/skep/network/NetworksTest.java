@@ -97,7 +97,8 @@ final class NetworksTest {
                 Map.of(),
                 List.of(),
                 List.of(),
-                List.of()));
+                List.of(),
+                NetworkSettings.Ipv6Relay.ALL_CLIENTS));
         assertThat(Stream.of("a", "b", "c").map(name -> subnet(create(name))))
                 .containsExactly("10.9.0.0/24", "10.9.2.0/24", "10.9.3.0/24");
         assertThatThrownBy(() -> create("d")).hasMessage("all predefined address pools have been fully subnetted");

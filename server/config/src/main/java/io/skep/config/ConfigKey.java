@@ -158,7 +158,7 @@ enum ConfigKey {
             "--userland-proxy",
             Type.BOOLEAN,
             "",
-            "ignored, for compatibility with Docker; published ports need no proxy process"),
+            "relay the IPv6 clients of a container that has only IPv4; no proxy process is started"),
     HOST_GATEWAY_IPS(
             "host-gateway-ips",
             "",

@@ -473,8 +473,7 @@ final class ConfigurationResolver {
     private NetworkSettings networks() {
         alwaysTrue(ConfigKey.IPTABLES);
         alwaysTrue(ConfigKey.IP6TABLES);
-        // Ignored: published ports work without a proxy process.
-        bool(ConfigKey.USERLAND_PROXY, "false", DEFAULT);
+        boolean relays = bool(ConfigKey.USERLAND_PROXY, "true", DEFAULT);
         return new NetworkSettings(
                 parsed(ConfigKey.DEFAULT_ADDRESS_POOLS, ConfigurationResolver::pool),
                 defaultBridge(),
@@ -483,7 +482,8 @@ final class ConfigurationResolver {
                 networkOptions(),
                 parsed(ConfigKey.DNS, text -> Subnet.text(ipAddress(text))),
                 parsed(ConfigKey.DNS_SEARCH, Function.identity()),
-                parsed(ConfigKey.DNS_OPTS, Function.identity()));
+                parsed(ConfigKey.DNS_OPTS, Function.identity()),
+                relays ? NetworkSettings.Ipv6Relay.ALL_CLIENTS : NetworkSettings.Ipv6Relay.LOOPBACK);
     }
 
     private Map<String, Map<String, String>> networkOptions() {

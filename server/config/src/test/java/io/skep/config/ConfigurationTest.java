@@ -203,7 +203,8 @@ class ConfigurationTest {
                             Map.of("bridge", Map.of("com.docker.network.driver.mtu", "1400")),
                             List.of("10.0.0.53", "fd00::53"),
                             List.of("hive.example"),
-                            List.of("ndots:2")),
+                            List.of("ndots:2"),
+                            NetworkSettings.Ipv6Relay.LOOPBACK),
                     HostConfig.newBuilder()
                             .setLogConfig(LogConfig.newBuilder()
                                     .setType("local")

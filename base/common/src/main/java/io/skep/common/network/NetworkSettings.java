@@ -20,7 +20,8 @@ public record NetworkSettings(
         Map<String, Map<String, String>> options,
         List<String> dns,
         List<String> dnsSearch,
-        List<String> dnsOptions) {
+        List<String> dnsOptions,
+        Ipv6Relay ipv6Relay) {
     public static final NetworkSettings DEFAULT = new NetworkSettings(
             List.of(),
             DefaultBridge.DEFAULT,
@@ -29,7 +30,8 @@ public record NetworkSettings(
             Map.of(),
             List.of(),
             List.of(),
-            List.of());
+            List.of(),
+            Ipv6Relay.ALL_CLIENTS);
 
     public NetworkSettings {
         pools = List.copyOf(pools);
@@ -38,6 +40,14 @@ public record NetworkSettings(
         dns = List.copyOf(dns);
         dnsSearch = List.copyOf(dnsSearch);
         dnsOptions = List.copyOf(dnsOptions);
+    }
+
+    /** Which IPv6 clients reach the published port of a container that has only IPv4. */
+    public enum Ipv6Relay {
+        /** As through Docker's userland proxy: the container sees the address of its gateway. */
+        ALL_CLIENTS,
+        /** Only those of a port on the host's loopback. */
+        LOOPBACK
     }
 
     /** What the engine does on a host on which IP forwarding is off. */

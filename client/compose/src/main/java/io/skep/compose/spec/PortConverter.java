@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 
 /** Converts the published ports of services. */
 final class PortConverter {
-    private static final Set<String> ALL_ADDRESSES = Set.of("", "0.0.0.0", "::");
+    private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::");
     private static final int PORT_MAX = 65535;
     private static final int COUNT_MAX = 100_000;
 
@@ -45,20 +45,30 @@ final class PortConverter {
             return new Ports(List.of(), Map.of());
         }
         Map<Port, ComposeNode> ports = new LinkedHashMap<>();
-        Set<String> bound = new LinkedHashSet<>();
+        Map<Port, Map<String, ComposeNode>> byAddress = new LinkedHashMap<>();
         for (ComposeNode port : service.get("ports").items()) {
             try {
                 for (Port each : expand(port)) {
-                    if (ALL_ADDRESSES.contains(port.get("host_ip").text())) {
-                        ports.put(each, port);
-                    } else {
-                        bound.add(bound(key, port, each));
-                    }
+                    byAddress
+                            .computeIfAbsent(each, _ -> new LinkedHashMap<>())
+                            .put(port.get("host_ip").text(), port);
                 }
             } catch (IllegalArgumentException e) {
                 scope.diagnostics().error(port.get("published"), String.valueOf(e.getMessage()));
             }
         }
+        Set<String> bound = new LinkedHashSet<>();
+        byAddress.forEach((port, given) -> {
+            // As under Compose, 0.0.0.0 alone stays closed to IPv6.
+            boolean everywhere = given.containsKey("") || given.keySet().containsAll(WILDCARDS);
+            given.forEach((address, entry) -> {
+                if (everywhere && (address.isEmpty() || WILDCARDS.contains(address))) {
+                    ports.put(port, entry);
+                } else {
+                    bound.add(bound(key, entry, port));
+                }
+            });
+        });
         List<Map<String, Object>> specs = ports.entrySet().stream()
                 .sorted(Comparator.comparingInt(port -> port.getKey().published()))
                 .map(port -> new SpecFields()

@@ -41,6 +41,7 @@ class PortConverterTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             {host_ip: 192.0.2.1, published: 81, target: 80, mode: host} | 192.0.2.1:81:80/tcp
             {host_ip: "::1", published: 53, target: 53, protocol: udp} | [::1]:53:53/udp
+            "0.0.0.0:81:80", "[::]:82:80" | 0.0.0.0:81:80/tcp,[::]:82:80/tcp
             "127.0.0.1:81:80", "192.0.2.1:81:80" | 127.0.0.1:81:80/tcp,192.0.2.1:81:80/tcp
             """)
     void aPortWithAnAddressStaysOffTheRoutingMesh(String ports, String label) throws Exception {

@@ -40,7 +40,10 @@ final class BoundPortRules {
             if (address == null || other.address == null) {
                 return address != null || other.address != null;
             }
-            return address.equals(other.address);
+            boolean wildcard = address.isAnyLocalAddress() || other.address.isAnyLocalAddress();
+            return wildcard
+                    ? address.getAddress().length == other.address.getAddress().length
+                    : address.equals(other.address);
         }
 
         String kind() {

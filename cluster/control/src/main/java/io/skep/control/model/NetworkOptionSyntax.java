@@ -22,7 +22,7 @@ final class NetworkOptionSyntax {
                     "expected ADDRESS:PUBLISHED:TARGET[/tcp|/udp], such as 127.0.0.1:8080:80, separated by commas");
         }
         return HostOptions.BoundPort.newBuilder()
-                .setAddress(address(parts.group(1) != null ? parts.group(1) : parts.group(2)))
+                .setAddress(Subnet.text(address(parts.group(1) != null ? parts.group(1) : parts.group(2))))
                 .setPublishedPort(portNumber(parts.group(3)))
                 .setTargetPort(portNumber(parts.group(4)))
                 .setUdp(parts.group(6) != null)
@@ -45,23 +45,27 @@ final class NetworkOptionSyntax {
         if (equals < 1) {
             throw new IllegalArgumentException("expected NETWORK=ADDRESS, separated by commas");
         }
+        InetAddress address = address(entry.substring(equals + 1).strip());
+        if (address.isAnyLocalAddress()) {
+            throw new IllegalArgumentException(Subnet.text(address) + " is a wildcard address");
+        }
         return HostOptions.FixedAddress.newBuilder()
                 .setNetwork(entry.substring(0, equals).strip())
-                .setAddress(address(entry.substring(equals + 1).strip()))
+                .setAddress(Subnet.text(address))
                 .build();
     }
 
-    private static String address(String text) {
+    private static InetAddress address(String text) {
         InetAddress address;
         try {
             address = Subnet.address(text);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(text + " is not an IP address", e);
         }
-        if (address.isAnyLocalAddress() || address.isMulticastAddress() || address.isLinkLocalAddress()) {
-            throw new IllegalArgumentException(text + " is a wildcard, multicast or link-local address");
+        if (address.isMulticastAddress() || address.isLinkLocalAddress()) {
+            throw new IllegalArgumentException(text + " is a multicast or link-local address");
         }
-        return Subnet.text(address);
+        return address;
     }
 
     private static int portNumber(String digits) {

@@ -92,7 +92,9 @@ final class MeshIpv6Ports {
             int left = targets.size() - i;
             rules.append("  %s %s dport %s %sdnat ip6 to [%s]:%s\n"
                     .formatted(
-                            address == null ? "meta nfproto ipv6" : "ip6 daddr " + Subnet.text(address),
+                            address == null || address.isAnyLocalAddress()
+                                    ? "meta nfproto ipv6"
+                                    : "ip6 daddr " + Subnet.text(address),
                             port.protocol(),
                             port.number(),
                             left == 1 ? "" : "numgen inc mod " + left + " 0 ",

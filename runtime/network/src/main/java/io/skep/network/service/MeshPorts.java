@@ -98,7 +98,10 @@ final class MeshPorts {
 
     private boolean isOnThisHost(HostPort port) {
         InetAddress address = port.address();
-        return address == null || address.isLoopbackAddress() || addresses.computeIfAbsent(address, this::hasAddress);
+        return address == null
+                || address.isLoopbackAddress()
+                || address.isAnyLocalAddress()
+                || addresses.computeIfAbsent(address, this::hasAddress);
     }
 
     /**
@@ -180,7 +183,10 @@ final class MeshPorts {
     private List<Closeable> relay(HostPort port, InetAddress address, InetAddress target) throws IOException {
         PortReservations.Reservation reserved = reserve(port, address);
         try {
-            return List.of(reserved, new PortRelay(host, reserved, new InetSocketAddress(target, port.number())));
+            return List.of(
+                    reserved,
+                    new PortRelay(
+                            host, reserved, new InetSocketAddress(target, port.number()), MeshRules.OUTSIDE_RELAY));
         } catch (IOException e) {
             reserved.close();
             throw e;

@@ -9,6 +9,9 @@ import java.util.stream.IntStream;
 
 /** The nftables rules of the {@link RoutingMesh}, which fills their maps and sets. */
 final class MeshRules {
+    /** The source of relayed IPv6 clients that are not on the LAN. */
+    static final InetAddress OUTSIDE_RELAY = InetAddress.ofLiteral("127.249.0.6");
+
     private static final String BASE = """
              map ports { type inet_proto . inet_service : verdict; }
              # Ports that are bound to one address. NAT precedes the kernel's check for martian destinations, so
@@ -59,6 +62,8 @@ final class MeshRules {
              }
              chain postrouting {
               type nat hook postrouting priority 99; policy accept;
+              # A reserved address, which no allow list for private ones admits.
+              oifname { "BRIDGE", "LINK" } ip saddr OUTSIDE_RELAY snat to 240.0.0.6
               # An application must not take the proxy's clients for LAN clients. The task's node sets the final address.
               oifname "BRIDGE" meta mark PROXY_TAG snat to PROXY_ADDRESS
               oifname "BRIDGE" ct original ip daddr PROXY_RANGE snat to PROXY_ADDRESS
@@ -144,6 +149,7 @@ final class MeshRules {
         // Tasks see this host's data path address rather than 127.0.0.1.
         String host = end.getAddress().length == 4 ? "snat to " + Subnet.text(end) : "masquerade";
         return (ingress.balancer() == null ? BASE : BASE + HAIRPIN)
+                .replace("OUTSIDE_RELAY", Subnet.text(OUTSIDE_RELAY))
                 .replace("PROXY_MASK", ProxyBackend.BLOCK_MASK)
                 .replace("PROXY_RANGE", ProxyBackend.RANGE.toString())
                 .replace("PROXY_ADDRESS", Subnet.text(ingress.proxyAddress()))

@@ -20,13 +20,18 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.skep.linux.LinuxDatagrams;
+import io.skep.network.dns.LanClients;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +52,7 @@ public final class PortRelay implements Closeable {
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("relay", true), EpollIoHandler.newFactory());
 
     private final NetworkNamespace host;
+    private final @Nullable InetAddress outsideSource;
     private volatile InetSocketAddress target;
     private final Closeable listening;
 
@@ -61,6 +67,17 @@ public final class PortRelay implements Closeable {
      */
     public PortRelay(NetworkNamespace host, PortReservations.Reservation port, InetSocketAddress target)
             throws IOException {
+        this(host, port, target, null);
+    }
+
+    /** @param outsideSource the source address for clients that are not on the LAN; null lets the kernel choose */
+    PortRelay(
+            NetworkNamespace host,
+            PortReservations.Reservation port,
+            InetSocketAddress target,
+            @Nullable InetAddress outsideSource)
+            throws IOException {
+        this.outsideSource = outsideSource;
         this.host = host;
         this.target = target;
         int descriptor = port.transferSocket();
@@ -88,12 +105,20 @@ public final class PortRelay implements Closeable {
         };
     }
 
-    private ChannelFuture connectUdp(ChannelHandler answers) {
+    private ChannelFuture connectUdp(LinuxDatagrams.AddressPair client, ChannelHandler answers) {
         return new Bootstrap()
                 .group(LOOP)
                 .channelFactory(() -> socket(EpollDatagramChannel::new))
                 .handler(answers)
-                .connect(target);
+                .connect(target, source(client.remoteIpv6(), client.localIpv6()));
+    }
+
+    private @Nullable InetSocketAddress source(InetAddress client, InetAddress called) {
+        return outsideSource == null
+                        || LanClients.subnets(List.of(), List.of(called)).stream()
+                                .anyMatch(lan -> lan.contains(client))
+                ? null
+                : new InetSocketAddress(outsideSource, 0);
     }
 
     /** Changes the target for new connections. */
@@ -132,7 +157,11 @@ public final class PortRelay implements Closeable {
                         client.pipeline().addLast(new ForwardingHandler(server));
                     }
                 })
-                .connect(target)
+                .connect(
+                        target,
+                        source(
+                                ((InetSocketAddress) client.remoteAddress()).getAddress(),
+                                ((InetSocketAddress) client.localAddress()).getAddress()))
                 .addListener((ChannelFutureListener) connected -> {
                     if (connected.isSuccess()) {
                         if (((DuplexChannel) client).isInputShutdown()) {

@@ -27,7 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,7 +50,7 @@ final class UdpRelay implements EpollIoHandle, Closeable {
     private final FileDescriptor socket;
     private final IoEventLoop loop;
     private final int clientsMax;
-    private final Function<ChannelHandler, ChannelFuture> connect;
+    private final BiFunction<AddressPair, ChannelHandler, ChannelFuture> connect;
     private final IoRegistration registration;
     private final Map<AddressPair, ChannelFuture> clients = new HashMap<>();
 
@@ -60,7 +60,11 @@ final class UdpRelay implements EpollIoHandle, Closeable {
      * @param descriptor the listening socket, which is closed with this
      * @param connect opens a socket to the target, with the handler for its replies
      */
-    UdpRelay(int descriptor, IoEventLoop loop, int clientsMax, Function<ChannelHandler, ChannelFuture> connect)
+    UdpRelay(
+            int descriptor,
+            IoEventLoop loop,
+            int clientsMax,
+            BiFunction<AddressPair, ChannelHandler, ChannelFuture> connect)
             throws IOException {
         this.socket = new FileDescriptor(descriptor);
         this.loop = loop;
@@ -97,7 +101,7 @@ final class UdpRelay implements EpollIoHandle, Closeable {
             if (clients.size() >= clientsMax) {
                 return;
             }
-            to = connect.apply(new ReplyInitializer(packet.addresses()));
+            to = connect.apply(packet.addresses(), new ReplyInitializer(packet.addresses()));
             clients.put(packet.addresses(), to);
             var _ = to.channel().closeFuture().addListener(closed -> clients.remove(packet.addresses()));
         }

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * <p>That engine is the installed Docker. {@code -Dskep.peer=newer} selects the newer Docker.
  */
 class PortsAndNamesTest {
+    private static final int CURL_REFUSED = 7;
     private static final String PEER = System.getProperty("skep.peer", "");
 
     /** Serves its version, unless that is "broken". */
@@ -75,6 +76,7 @@ class PortsAndNamesTest {
         swarm.awaitRunning(manager(), "ring", 2);
 
         boundPortsAreClosedToTheLan();
+        ipv6ClientsGetNoFurtherThanIpv4Ones();
         aliasesChangeWithoutARestart();
         aHealthCheckTestsItsOwnTask();
         anAddressThatNoNodeHasIsReported();
@@ -107,6 +109,59 @@ class PortsAndNamesTest {
                 assertThat(get(client, host.address() + ":8081")).contains("refused");
             }
         }
+    }
+
+    private void ipv6ClientsGetNoFurtherThanIpv4Ones() {
+        String server =
+                "mkdir /cgi-bin; printf '#!/bin/sh\\necho; echo $REMOTE_ADDR' >/cgi-bin/who; chmod +x /cgi-bin/who; exec httpd -f -p 0.0.0.0:80 -h /";
+        manager()
+                .docker(
+                        "service",
+                        "create",
+                        "--quiet",
+                        "--no-resolve-image",
+                        "--name=who",
+                        "--stop-signal=KILL",
+                        "--update-monitor=1ms",
+                        "--constraint=node.hostname==" + worker().name(),
+                        "--publish=8091:80",
+                        "--label=io.skep.ports=0.0.0.0:8092:80,[::]:8093:80",
+                        "bb:1",
+                        "sh",
+                        "-c",
+                        server)
+                .expect();
+        // The task is on the second node, so the first one forwards its clients.
+        for (LabHost host : lab.hosts()) {
+            for (String prefix : host == peer() ? List.of("2001:db8:1::", "2001:db8:2::") : List.of("2001:db8:1::")) {
+                host.exec("ip", "address", "add", prefix + host.number() + "/64", "dev", "eth0", "nodad")
+                        .expect();
+            }
+        }
+        for (LabHost host : List.of(manager(), worker())) {
+            host.exec("ip", "route", "add", "2001:db8:2::/64", "dev", "eth0").expect();
+            String node = "[2001:db8:1::" + host.number() + "]";
+            Await.untilPrintsOnly(() -> who("2001:db8:2::3", node + ":8091"), "240.0.0.6");
+            assertThat(who("2001:db8:2::3", node + ":8093").expect()).isEqualTo("240.0.0.6");
+            assertThat(who("2001:db8:1::3", node + ":8091").expect()).matches("(10|172)\\.[0-9.]+");
+            assertThat(who(peer().address(), host.address() + ":8092").expect()).isEqualTo(peer().address());
+            assertThat(who("2001:db8:1::3", node + ":8092").status()).isEqualTo(CURL_REFUSED);
+            assertThat(who(peer().address(), host.address() + ":8093").status()).isEqualTo(CURL_REFUSED);
+        }
+        manager().docker("service", "rm", "who").expect();
+    }
+
+    private Shell.Result who(String source, String server) {
+        return peer().exec(
+                        "curl",
+                        "-sS",
+                        "--noproxy",
+                        "*",
+                        "--max-time",
+                        "5",
+                        "--interface",
+                        source,
+                        "http://" + server + "/cgi-bin/who");
     }
 
     private String ingressOfPeer() {

@@ -112,6 +112,17 @@ public record ProbeRing(List<Node> nodes) {
             }
         }
         for (BoundPort port : BoundPorts.of(spec.getTask())) {
+            if (port.getAddress().equals("0.0.0.0")) {
+                covered().stream()
+                        .filter(NodeCapabilities::isSkep)
+                        .forEach(node -> add(
+                                found,
+                                service.getId(),
+                                spec,
+                                node,
+                                node.getStatus().getAddr(),
+                                BoundPorts.portConfig(port)));
+            }
             // An address that no node has belongs to some other host.
             nodes.stream()
                     .filter(node -> isLoopback(port.getAddress())

@@ -127,6 +127,7 @@ public final class UnservedPorts {
     private static boolean isOnSomeNode(ClusterState state, InetAddress address) {
         String text = Subnet.text(address);
         return address.isLoopbackAddress()
+                || address.isAnyLocalAddress()
                 || state.nodes().values().stream()
                         .anyMatch(node -> Nodes.isReady(node)
                                 && node.getDescription().getHostAddressesList().contains(text));

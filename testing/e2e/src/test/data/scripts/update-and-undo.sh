@@ -11,5 +11,6 @@ TAG=2 exit_code update skep stack deploy
 before=$(containers web)
 TAG=2 exit_code repeat skep stack deploy
 result 'same container' whether test "$(containers web)" = "$before"
-exit_code rollback skep stack rollback "$STACK"
+exit_code 'unconfirmed rollback' skep stack rollback "$STACK" </dev/null
+exit_code rollback skep stack rollback --yes "$STACK"
 result web runs web

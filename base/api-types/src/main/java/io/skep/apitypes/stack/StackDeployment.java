@@ -50,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  * @param failedTask the ID of the task that failed
  * @param warnings by service, for {@code Applied} from the index {@code warningsFrom} on; absent in lists
  * @param canReturn whether a rollback can return to it; only in the history
+ * @param exposedServices the services that return to an earlier image on data that a later one may have changed; only
+ *     in the preview of a rollback
  */
 public record StackDeployment(
         @OmitEmpty List<String> stoppedServices,
@@ -91,7 +93,8 @@ public record StackDeployment(
         String failedService,
         String failedTask,
         @Nullable Map<String, List<String>> warnings,
-        @Nullable Boolean canReturn) {
+        @Nullable Boolean canReturn,
+        @OmitEmpty List<String> exposedServices) {
     /** The steps and results of a deployment. */
     public enum Phase {
         /** It waits for backups, moves and scheduled runs to end. */

@@ -9,11 +9,13 @@ import io.skep.compose.deploy.StackRollback;
 import io.skep.dashboard.report.CommandPlan.Rollback;
 import io.skep.dashboard.report.CommandPlan.Rollback.Action;
 import io.skep.dashboard.report.CommandPlan.Rollback.Version;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The plan of {@code skep stack rollback --dry-run}, and its lines in a terminal. */
@@ -28,17 +30,39 @@ record RollbackPreview(StackApi api, String stack) {
         } else if (abandon) {
             throw new IOException("stack " + stack + " has no safe update in progress");
         }
-        List<StackDeployment> planned = api.call(DeploymentRoutes.PREVIEW_ROLLBACK
-                .at(stack)
-                .withQuery(new StackRollbackRequest.Query(number == null ? "" : number.toString(), data)));
+        List<StackDeployment> planned =
+                api.call(DeploymentRoutes.PREVIEW_ROLLBACK.at(stack).withQuery(query(number, data)));
         return planned.isEmpty() ? withoutDetails(Action.NOTHING, NO_VERSION) : returning(planned.getFirst());
+    }
+
+    private static StackRollbackRequest.Query query(@Nullable Long number, boolean data) {
+        return new StackRollbackRequest.Query(number == null ? "" : number.toString(), data);
+    }
+
+    /** Returns the warning if a rollback without the data would start an earlier image on newer data. */
+    Optional<String> newerData(@Nullable Long number) throws IOException {
+        try {
+            return api.call(DeploymentRoutes.PREVIEW_ROLLBACK.at(stack).withQuery(query(number, false))).stream()
+                    .flatMap(RollbackPreview::warning)
+                    .findFirst();
+        } catch (ApiStatusException _) {
+            // The rollback itself reports that, or cancels a safe update, which restores its data.
+            return Optional.empty();
+        }
+    }
+
+    private static Stream<String> warning(StackDeployment plan) {
+        return plan.exposedServices().isEmpty()
+                ? Stream.empty()
+                : Stream.of("a newer image may have migrated the data, which the earlier image of "
+                        + String.join(", ", plan.exposedServices()) + " may fail to read, or damage");
     }
 
     private Rollback withoutDetails(Action action, Version target) {
         return new Rollback(stack, action, target, null, List.of(), List.of(), List.of(), List.of());
     }
 
-    private Rollback ending(StackDeployment active, boolean abandon) {
+    private Rollback ending(StackDeployment active, boolean abandon) throws IOException {
         Version target = new Version(active.number(), active.origin(), active.startedAt());
         if (abandon) {
             return withoutDetails(Action.ABANDON, target);
@@ -46,7 +70,9 @@ record RollbackPreview(StackApi api, String stack) {
             return withoutDetails(Action.AWAIT, target);
         }
         List<String> restored = active.protectsData() ? active.volumes() : List.of();
-        return new Rollback(stack, Action.CANCEL, target, null, active.changes(), restored, List.of(), List.of());
+        List<String> notes =
+                newerData(null).map(text -> "WARNING: " + text).stream().toList();
+        return new Rollback(stack, Action.CANCEL, target, null, active.changes(), restored, List.of(), notes);
     }
 
     private Rollback returning(StackDeployment plan) throws IOException {
@@ -64,7 +90,8 @@ record RollbackPreview(StackApi api, String stack) {
                         .filter(name -> !plan.unrestoredVolumes().contains(name))
                         .toList(),
                 plan.unrestoredVolumes(),
-                plan.notes());
+                Stream.concat(plan.notes().stream(), warning(plan).map(text -> "WARNING: " + text))
+                        .toList());
     }
 
     static List<String> lines(Rollback plan) {

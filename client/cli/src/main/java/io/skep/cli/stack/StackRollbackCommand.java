@@ -3,7 +3,8 @@ package io.skep.cli.stack;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.WideningOption;
+import io.skep.cli.command.Confirmation;
+import io.skep.cli.engine.JsonFields;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.RegistryLogins;
@@ -27,7 +28,8 @@ import picocli.CommandLine.Option;
         name = "rollback",
         description = {
             "Return a stack's services, shipped files, secrets and configs to the previous deploy, or to an earlier one.",
-            "The data in volumes stays as it is, unless you pass --data. Without --to or --data, cancels a deployment in"
+            "The data in volumes stays as it is, unless you pass --data. If a newer image may have changed it, the command asks."
+                    + " Without --to or --data, cancels a deployment in"
                     + " progress.",
             "To undo deployment 5 and all later ones, with what they did to the data, pass --to 4 --data."
                     + " skep stack history shows that command beside each copy."
@@ -75,8 +77,10 @@ final class StackRollbackCommand implements Callable<Integer>, MayLoseData {
     @Mixin
     private StackWaitOptions wait = new StackWaitOptions();
 
-    @Mixin
-    private WideningOption unusedYes = new WideningOption();
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Confirm an earlier image on data that a later one may have migrated, and wider access")
+    private boolean yes;
 
     StackRollbackCommand(CommandContext terminal) {
         this.terminal = terminal;
@@ -116,6 +120,9 @@ final class StackRollbackCommand implements Callable<Integer>, MayLoseData {
                 RollbackPreview.lines(plan).forEach(output::print);
                 return 0;
             }
+            if (!data && !abandon) {
+                confirmNewerData(new RollbackPreview(api, stack));
+            }
             Optional<String> ended = abandon
                     ? Optional.of(rollback.abandon())
                     : active.isPresent() ? rollback.cancel(active.get().id()) : Optional.empty();
@@ -142,6 +149,17 @@ final class StackRollbackCommand implements Callable<Integer>, MayLoseData {
             return 0;
         } catch (DeployFailedException e) {
             throw output.explain(e);
+        }
+    }
+
+    private void confirmNewerData(RollbackPreview preview) throws IOException {
+        Optional<String> warning = preview.newerData(number);
+        if (warning.isPresent()) {
+            terminal.warn(JsonFields.printable(warning.get()));
+            if (!yes) {
+                terminal.out().println("To return the data too, add --data.");
+                Confirmation.require(terminal, "nothing has changed");
+            }
         }
     }
 

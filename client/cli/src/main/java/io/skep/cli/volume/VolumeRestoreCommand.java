@@ -12,12 +12,14 @@ import io.skep.apitypes.volume.VolumeFileQuery;
 import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
 import io.skep.dashboard.report.CommandPlan;
 import io.skep.dashboard.report.DataLoss;
 import io.skep.dashboard.report.MayLoseData;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,6 +77,11 @@ final class VolumeRestoreCommand implements Callable<Integer>, MayLoseData {
     @Option(names = "--dry-run", description = "Show the backup and what it would replace, and change nothing")
     private boolean dryRun;
 
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask after a warning, such as that another version of the app has written the backup")
+    private boolean yes;
+
     VolumeRestoreCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -94,7 +101,7 @@ final class VolumeRestoreCommand implements Callable<Integer>, MayLoseData {
             restorePath(path);
             return CommandLine.ExitCode.OK;
         }
-        List<String> shown = warnInAdvance();
+        List<String> shown = confirmWarnings();
         VolumeRestoreReport.Request request = new VolumeRestoreReport.Request(
                 node, at.equals(VolumeFileOptions.BackupTime.LATEST) ? "" : at, cluster);
         VolumeRestoreReport response =
@@ -169,15 +176,19 @@ final class VolumeRestoreCommand implements Callable<Integer>, MayLoseData {
         return lines;
     }
 
-    private List<String> warnInAdvance() {
+    private List<String> confirmWarnings() throws IOException {
+        VolumeRestorePreview preview;
         try {
-            List<String> warnings = preview().warnings();
-            ResponseText.printWarnings(terminal, warnings);
-            terminal.err().flush();
-            return warnings;
-        } catch (IOException _) {
+            preview = preview();
+        } catch (ApiStatusException _) {
             // The restore itself reports the cause.
             return List.of();
         }
+        ResponseText.printWarnings(terminal, preview.warnings());
+        terminal.err().flush();
+        if (!yes && !preview.warnings().isEmpty() && preview.error().isEmpty()) {
+            Confirmation.require(terminal, "nothing was restored");
+        }
+        return preview.warnings();
     }
 }

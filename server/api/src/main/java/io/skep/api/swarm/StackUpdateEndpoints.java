@@ -20,6 +20,7 @@ import io.skep.apitypes.stack.StackDeployment;
 import io.skep.apitypes.stack.StackDeployment.Phase;
 import io.skep.apitypes.stack.StackRollbackRequest;
 import io.skep.common.Times;
+import io.skep.control.deployment.update.DataExposure;
 import io.skep.control.deployment.update.KeptCopies;
 import io.skep.control.deployment.update.StackHistory;
 import io.skep.control.deployment.update.UpdateText;
@@ -246,11 +247,13 @@ public final class StackUpdateEndpoints {
             request.setTo(Long.parseLong(query.to()));
         }
         DryRun run = clusterProvider.cluster().dryRun(clusterProvider.cluster().now());
+        ClusterState before = run.state();
         String id = run.execute(command.build()).getId();
-        ClusterState state = run.state();
-        return id.isEmpty()
-                ? List.of()
-                : List.of(describe(state, Lookups.require(state, Kind.STACK_UPDATE, id), null, null));
+        if (id.isEmpty()) {
+            return List.of();
+        }
+        StackUpdate rollback = Lookups.require(run.state(), Kind.STACK_UPDATE, id);
+        return List.of(describe(run.state(), rollback, null, null, DataExposure.ofRollback(before, rollback)));
     }
 
     private StackDeployment cancel(Call call, boolean abandon) {
@@ -298,6 +301,15 @@ public final class StackUpdateEndpoints {
             StackUpdate update,
             @Nullable Map<String, List<String>> warnings,
             @Nullable Boolean canReturn) {
+        return describe(state, update, warnings, canReturn, List.of());
+    }
+
+    private static StackDeployment describe(
+            ClusterState state,
+            StackUpdate update,
+            @Nullable Map<String, List<String>> warnings,
+            @Nullable Boolean canReturn,
+            List<String> exposedServices) {
         List<String> stopped = StackUpdates.services(state, update.getStack()).stream()
                 .filter(Service::getStopped)
                 .map(DisplayFormat::serviceName)
@@ -344,7 +356,8 @@ public final class StackUpdateEndpoints {
                 update.getFailedService(),
                 update.getFailedTaskId(),
                 warnings,
-                canReturn);
+                canReturn,
+                exposedServices);
     }
 
     /** The widenings are notes, which every client prints. */

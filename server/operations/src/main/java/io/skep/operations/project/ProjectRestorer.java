@@ -11,6 +11,7 @@ import io.skep.common.container.SavedApps;
 import io.skep.common.volume.OldData;
 import io.skep.engine.Engine;
 import io.skep.engine.project.LocalProject;
+import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.volume.NameLocks;
 import io.skep.operations.backup.PathRestorer;
 import io.skep.wire.ProjectJournal;
@@ -22,8 +23,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -82,6 +85,9 @@ final class ProjectRestorer {
             warnings.add(
                     "the backup was made on " + recipe.getArchitecture() + ", so its images may not run on this node");
         }
+        if (!whole && SavedApps.isProject(name)) {
+            warnOfOtherImages();
+        }
         if (order.getDryRun()) {
             RestoreChanges changes = new RestoreChanges(host, order);
             return new AppRestoreReport.Outcome(changes.existing, missing, done, List.of(), warnings, changes.notes);
@@ -114,6 +120,22 @@ final class ProjectRestorer {
             }
             return new AppRestoreReport.Outcome(
                     order.getUnlessExisting() ? List.of() : replaced, missing, done, silent, warnings, notes);
+        }
+    }
+
+    /** Only a restore of the whole app returns its images too. */
+    private void warnOfOtherImages() {
+        Set<String> saved =
+                recipe.getImagesList().stream().map(ProjectRecipe.Image::getId).collect(Collectors.toSet());
+        List<String> changed = LocalProject.named(engine.containers(), name).stream()
+                .flatMap(project -> project.members().stream())
+                .map(LocalProject.Member::record)
+                .filter(container -> !saved.isEmpty() && !saved.contains(container.getImageId()))
+                .map(ContainerRecord::getName)
+                .toList();
+        if (!changed.isEmpty()) {
+            warnings.add(String.join(", ", changed) + " had another image at the time of the backup; check that the"
+                    + " present one can read the data, or restore both with \"skep app restore " + name + "\"");
         }
     }
 

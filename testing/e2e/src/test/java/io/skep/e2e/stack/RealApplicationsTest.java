@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -136,9 +137,10 @@ class RealApplicationsTest {
             return Shell.run(SETUP_TIMEOUT, Map.of("DOCKER_HOST", manager.socket()), inDirectory);
         }
 
-        Shell.Result stack(String subcommand) {
+        Shell.Result stack(String... arguments) {
             checkStatus();
-            Shell.Result result = run(HOME + "/bin/skep", "stack", subcommand);
+            Shell.Result result = run(Stream.concat(Stream.of(HOME + "/bin/skep", "stack"), Stream.of(arguments))
+                    .toArray(String[]::new));
             checkStatus();
             return result;
         }
@@ -275,7 +277,7 @@ class RealApplicationsTest {
         assertThat(http("-d", "body=second", url)).isEqualTo("queued 2");
         Await.untilContains(() -> http(url), "2: FIRST!, SECOND!");
 
-        notes.stack("rollback").expect();
+        notes.stack("rollback", "--yes").expect();
         Await.untilContains(() -> http(url), "2: FIRST, SECOND");
     }
 

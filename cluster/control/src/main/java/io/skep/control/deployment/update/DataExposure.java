@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * <p>An application migrates its database over the network, and few files declare that. So the data of any service
  * counts for its whole stack.
  */
-final class DataExposure {
+public final class DataExposure {
     private final ClusterState state;
     private final StackUpdate update;
     private final List<Service> services;
@@ -56,9 +56,17 @@ final class DataExposure {
 
     /** Returns whether a finished deployment may have exposed any. Its tasks may have left the history by now. */
     boolean isPossible() {
-        return !exposedBy(service ->
-                        !update.getKeptReason().isEmpty() || !wasRejected(service) || mayHaveStarted(service))
-                .isEmpty();
+        return !possiblyExposed().isEmpty();
+    }
+
+    /** Returns the services that a rollback without the data would give an image from before a change of that data. */
+    public static List<String> ofRollback(ClusterState before, StackUpdate rollback) {
+        return rollback.getRequest().getPlain() ? new DataExposure(before, rollback).possiblyExposed() : List.of();
+    }
+
+    private List<String> possiblyExposed() {
+        return exposedBy(
+                service -> !update.getKeptReason().isEmpty() || !wasRejected(service) || mayHaveStarted(service));
     }
 
     private List<String> exposedBy(Predicate<Service> started) {

@@ -1,11 +1,15 @@
 package io.skep.provision.adopt;
 
 import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.volume.ReplicationDetails;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.adopt.AdoptionStage;
 import io.skep.provision.adopt.AdoptionHosts.Confirmation;
 import io.skep.provision.adopt.AdoptionJournal.Phase;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -17,7 +21,7 @@ public final class AdoptionUndo {
     private static final String CONSEQUENCES = """
             Docker continues with the swarm as it was when the adoption stopped it:
             - Changes to services, secrets, configs, networks and nodes since then are not carried back.
-            - Volumes on the managers have the data of that time. Later writes stay in Skep's copies, which are kept.
+            - Its services run the images of that time on the current data. If an update has migrated data since, use skep cluster leave instead.
             - Containers on the managers restart. Those on workers keep running, unless they are newer than the adoption.""";
 
     private final AdoptionHosts hosts;
@@ -38,6 +42,9 @@ public final class AdoptionUndo {
         }
         AdoptionHost first = journal.first();
         hosts.forEach(List.of(first), host -> hosts.print(Map.of(host, host.run("check-undo"))));
+        if (first.stage() == AdoptionStage.CONVERTED) {
+            requireVolumesInPlace(first);
+        }
         if (first.isPastDocker()) {
             hosts.note(CONSEQUENCES);
         }
@@ -55,6 +62,37 @@ public final class AdoptionUndo {
         }
         journal.delete();
         hosts.note("Docker manages the swarm again.");
+    }
+
+    /** Docker would start a service on the old data that a move has left, and cannot read a replica. */
+    private void requireVolumesInPlace(AdoptionHost first) throws IOException {
+        List<VolumeDetails> volumes;
+        try {
+            volumes = first.api().call(VolumeRoutes.LIST.at()).volumes();
+        } catch (IOException _) {
+            // An undo must also work when Skep is broken.
+            return;
+        }
+        List<String> fixes = new ArrayList<>();
+        for (VolumeDetails volume : volumes) {
+            ReplicationDetails replication = volume.replication();
+            if (replication != null
+                    && replication.method() == ReplicationDetails.Method.SYNC
+                    && replication.state() != ReplicationDetails.State.OFF) {
+                fixes.add("volume " + volume.name() + " is replicated; run: skep volume replicate --undo "
+                        + volume.name());
+            }
+            volume.copies().stream()
+                    .filter(copy -> copy.status() == VolumeDetails.CopyStatus.STALE
+                            && !volume.ownerId().isEmpty())
+                    .forEach(copy -> fixes.add("node " + copy.node() + " has old data of volume " + volume.name()
+                            + "; if Docker had it there, run \"skep volume move " + volume.name() + " --to "
+                            + copy.node()
+                            + "\", and remove the old data that is left with skep volume rm --node"));
+        }
+        if (!fixes.isEmpty()) {
+            throw new IOException("Docker would not get the current data:\n  " + String.join("\n  ", fixes));
+        }
     }
 
     private void stopSkep(AdoptionJournal journal) throws IOException {

@@ -4,6 +4,7 @@ import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.provision.apply.ProvisionProgress;
 import io.skep.provision.plan.AddressPlanner;
+import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -23,7 +24,7 @@ final class ClosedPortCheck {
     private ClosedPortCheck() {}
 
     /** Returns those of the responding ports that are closed to other hosts. */
-    static List<AppProbe> closed(ComposeHost host, List<AppProbe> responding, ProvisionProgress progress) {
+    static List<AppProbe> closed(RootShell shell, List<AppProbe> responding, ProvisionProgress progress) {
         List<AppProbe> probes = responding.stream()
                 .flatMap(probe -> Stream.of(IPV4, IPV6, probe.address())
                         .filter(address -> !address.startsWith("127.") && !address.equals("::1"))
@@ -32,7 +33,7 @@ final class ClosedPortCheck {
                 .distinct()
                 .toList();
         try {
-            return send(host, probes).stream()
+            return send(shell, probes).stream()
                     .filter(probe -> !probe.responds())
                     .toList();
         } catch (IOException e) {
@@ -43,12 +44,19 @@ final class ClosedPortCheck {
         }
     }
 
-    /** Returns those of the formerly closed ports that are open now. */
-    static List<AppProbe> opened(ComposeHost host, List<AppProbe> closed) throws IOException {
-        return send(host, closed).stream().filter(AppProbe::responds).toList();
+    /** Fails if one of the formerly closed ports is open now. */
+    static void requireClosed(RootShell shell, List<AppProbe> closed) throws IOException {
+        List<String> opened = send(shell, closed).stream()
+                .filter(AppProbe::responds)
+                .map(ClosedPortCheck::describe)
+                .toList();
+        if (!opened.isEmpty()) {
+            throw new IOException("other hosts can now reach what was closed to them: " + String.join(", ", opened)
+                    + "; filter these ports in the chain DOCKER-USER, or publish them on 127.0.0.1");
+        }
     }
 
-    static String describe(AppProbe probe) {
+    private static String describe(AppProbe probe) {
         return switch (probe.address()) {
             case IPV4 -> "port " + probe.port();
             case IPV6 -> "port " + probe.port() + " over IPv6";
@@ -56,11 +64,11 @@ final class ClosedPortCheck {
         };
     }
 
-    private static List<AppProbe> send(ComposeHost host, List<AppProbe> probes) throws IOException {
+    private static List<AppProbe> send(RootShell shell, List<AppProbe> probes) throws IOException {
         return AppProbe.send(probes, (script, variables) -> {
             Map<String, String> all = new HashMap<>(variables);
             all.putAll(Map.of("SCRIPT", script, "IPV4", IPV4, "IPV6", IPV6));
-            return host.shell().run(AdoptionScripts.load("outside"), all, TIMEOUT);
+            return shell.run(AdoptionScripts.load("outside"), all, TIMEOUT);
         });
     }
 }

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /**
  * Replaces Docker with Skep on Compose hosts, one at a time. The apps restart once: all that is slow happens before
@@ -176,7 +175,7 @@ public final class ComposeHostsAdoption {
                         return task.has() ? task : KeptProjects.successor(container, running);
                     })
                     .await(timeout);
-            checkClosedPorts(host);
+            ClosedPortCheck.requireClosed(host.shell(), host.journal().closedPorts());
             progress.status(host.name(), "all apps respond as before");
         } catch (IOException | RuntimeException e) {
             // Even a bug must not leave the apps down.
@@ -199,15 +198,6 @@ public final class ComposeHostsAdoption {
         accept(host);
     }
 
-    private static void checkClosedPorts(ComposeHost host) throws IOException {
-        List<AppProbe> opened = ClosedPortCheck.opened(host, host.journal().closedPorts());
-        if (!opened.isEmpty()) {
-            throw new IOException("other hosts can now reach what was closed to them: "
-                    + opened.stream().map(ClosedPortCheck::describe).collect(Collectors.joining(", "))
-                    + "; filter these ports in the chain DOCKER-USER, or publish them on 127.0.0.1");
-        }
-    }
-
     private void prepareAndSwitch(ComposeHost host, ClusterPlan cluster) throws IOException {
         InventoryHost entry = inventory.entryOf(host);
         ComposeJournal journal = ComposeJournal.begin(inventory.inventory().name(), entry.role());
@@ -225,7 +215,8 @@ public final class ComposeHostsAdoption {
         progress.status(host.name(), "recording which apps respond");
         ComposeHostPlan plan = review.renew(host);
         List<AppProbe> responding = AppCheck.respondingPorts(host, plan.docker(), ticket.address());
-        host.store(journal.switching(plan, ticket, responding, ClosedPortCheck.closed(host, responding, progress)));
+        host.store(journal.switching(
+                plan, ticket, responding, ClosedPortCheck.closed(host.shell(), responding, progress)));
         switchEngines(host, plan.request());
     }
 

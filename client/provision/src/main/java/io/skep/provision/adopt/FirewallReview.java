@@ -78,18 +78,15 @@ final class FirewallReview {
             List<NetworkMapping.Step> networks = steps.stream()
                     .filter(step -> step.network().endpoint(container).has())
                     .toList();
-            findings.addAll(otherFamily(container));
             if ((hasIpv6 || hasIpv6Address(container)) && bindsIpv6(container) && !routesIpv6(networks)) {
                 relayed.add(name);
             }
         }
         if (!relayed.isEmpty()) {
-            findings.add(
-                    warning(
-                            "Skep relays the IPv6 clients of " + String.join(", ", relayed)
-                                    + ", so they come from a private IPv4 address of the network "
-                                    + BridgeNetworks.GATEWAY_BRIDGE
-                                    + "; an allow list such as 172.16.0.0/12 in the app admits them all, so filter them with ip6tables"));
+            findings.add(warning("Skep relays the IPv6 clients of " + String.join(", ", relayed)
+                    + ", so the app sees those of the LAN with an address of the network "
+                    + BridgeNetworks.GATEWAY_BRIDGE
+                    + ", and all others as 240.0.0.6; check its allow lists"));
         }
         return findings;
     }
@@ -122,25 +119,6 @@ final class FirewallReview {
                 .flatMap(bindings -> bindings.list().stream())
                 .map(binding -> binding.text("HostIp"))
                 .anyMatch(address -> !address.equals("::1") && (address.isEmpty() || address.contains(":")));
-    }
-
-    /** A stack's port on all addresses has both families. */
-    private List<Finding> otherFamily(JsonView container) {
-        List<Finding> findings = new ArrayList<>();
-        container.members("HostConfig", "PortBindings").forEach((port, bindings) -> {
-            List<String> addresses = bindings.list().stream()
-                    .map(binding -> binding.text("HostIp"))
-                    .toList();
-            boolean four = addresses.contains("0.0.0.0");
-            if (!addresses.contains("") && four != addresses.contains("::") && (hasIpv6 || !four)) {
-                findings.add(AdoptionFindings.ofProject(
-                        DockerSnapshot.project(container),
-                        warning("port " + port + " of " + DockerSnapshot.name(container) + " also opens over "
-                                + (four ? "IPv6" : "IPv4")
-                                + "; to prevent that, publish it on one address of the host")));
-            }
-        });
-        return findings;
     }
 
     /** Returns the rules of DOCKER-USER, and of the chains that it calls. */

@@ -170,7 +170,8 @@ public final class ProjectConversion {
         progress.status(name, "recording which ports respond");
         List<AppProbe> responding = AppCheck.respondingPorts(
                 shell, plan.project().alone(), site.swarm().address());
-        return ProjectConversionJournal.begin(plan.project(), plan.stacks(), responding)
+        return ProjectConversionJournal.begin(
+                        plan.project(), plan.stacks(), responding, ClosedPortCheck.closed(shell, responding, progress))
                 .store(shell, Phase.SWITCHING);
     }
 
@@ -220,6 +221,7 @@ public final class ProjectConversion {
             switchOver(journal);
             progress.status(name, "waiting for the stack to respond");
             check(journal, journal.stacks()::successor);
+            ClosedPortCheck.requireClosed(shell, journal.closedPorts());
         } catch (IOException | RuntimeException e) {
             // Even a bug must not leave the app down.
             progress.note("error: " + (e instanceof IOException ? e.getMessage() : e.toString()));

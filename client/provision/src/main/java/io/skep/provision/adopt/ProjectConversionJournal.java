@@ -41,7 +41,8 @@ record ProjectConversionJournal(String name, JsonView json) {
     }
 
     /** Parses its own text, so that the first run sees the same values as one that resumes. */
-    static ProjectConversionJournal begin(ConvertedProject project, ConvertedStacks stacks, List<AppProbe> responding)
+    static ProjectConversionJournal begin(
+            ConvertedProject project, ConvertedStacks stacks, List<AppProbe> responding, List<AppProbe> closed)
             throws IOException {
         Map<String, Object> fields = Map.of(
                 "Docker",
@@ -51,7 +52,9 @@ record ProjectConversionJournal(String name, JsonView json) {
                 "Ipv6Nat",
                 true,
                 "Ports",
-                responding.stream().map(AppProbe::json).toList());
+                responding.stream().map(AppProbe::json).toList(),
+                "ClosedPorts",
+                closed.stream().map(AppProbe::json).toList());
         return new ProjectConversionJournal(
                 project.name(), JsonView.read(JsonText.compact(fields).getBytes(StandardCharsets.UTF_8)));
     }
@@ -109,6 +112,11 @@ record ProjectConversionJournal(String name, JsonView json) {
     /** Returns the ports that responded under Compose. */
     List<AppProbe> ports() {
         return json.list("Ports").stream().map(AppProbe::read).toList();
+    }
+
+    /** Returns those that other hosts could not reach. */
+    List<AppProbe> closedPorts() {
+        return json.list("ClosedPorts").stream().map(AppProbe::read).toList();
     }
 
     /** Omits the secrets. */

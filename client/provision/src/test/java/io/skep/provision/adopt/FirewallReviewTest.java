@@ -61,8 +61,8 @@ final class FirewallReviewTest {
     @CsvSource(delimiter = '|', textBlock = """
             shop | false | ''        | '' | '' | allow list
             shop | false | 127.0.0.1 | '' | '' | ''
-            shop | false | 0.0.0.0   | '' | '' | also opens over IPv6
-            shop | true  | ::        | '' | '' | also opens over IPv4
+            shop | false | 0.0.0.0   | '' | '' | ''
+            shop | true  | ::        | '' | '' | ''
             shop | true  | ''        | '' | '' | ''
             shop | true  | ''        | :INPUT DROP [0:0] | '' | ''
             ''   | true  | ''        | :INPUT DROP [0:0];:DOCKER - [0:0] | '' | ''

@@ -33,12 +33,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The steps of an adoption on one manager host. Each can be repeated after a failure at any point, because the
- * {@link AdoptionStage} is stored before what it stands for can happen. Docker's files are only read.
+ * {@link AdoptionStage} is stored before what it stands for can happen. Docker's files are only read, until an undo
+ * returns the volumes.
  */
 public final class HostAdoption {
     private static final Path DIRECTORY = Path.of(AdoptionStage.DIRECTORY);
-    private static final Path RECORD = DIRECTORY.resolve("docker.json");
+    private static final String RECORD_NAME = "docker.json";
+    private static final Path RECORD = DIRECTORY.resolve(RECORD_NAME);
     private static final String UNDONE = "undone-";
+
+    /** Exists while an undo has yet to return volumes that Skep has used. */
+    private static final String NEWER_VOLUMES = "newer-volumes";
+
     private static final Duration DEMOTION_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration POLL_PERIOD = Duration.ofMillis(200);
 
@@ -223,6 +229,9 @@ public final class HostAdoption {
         if (before.compareTo(AdoptionStage.CONVERTING) < 0) {
             return;
         }
+        if (before == AdoptionStage.CONVERTED) {
+            records.mark(NEWER_VOLUMES);
+        }
         records.enter(AdoptionStage.REVERTING);
         EngineUnits.stopSkep();
         if (before == AdoptionStage.CONVERTING) {
@@ -243,6 +252,7 @@ public final class HostAdoption {
 
     private void startDocker() throws IOException, InterruptedException {
         if (records.stage() == AdoptionStage.REVERTING) {
+            returnVolumes();
             setSkepDataAside();
         } else if (records.stage().compareTo(AdoptionStage.PREPARED) > 0) {
             throw new IOException("failed to start Docker: Skep has not been stopped");
@@ -252,12 +262,22 @@ public final class HostAdoption {
         records.enter(AdoptionStage.NONE);
     }
 
+    private void returnVolumes() throws IOException, InterruptedException {
+        if (records.has(NEWER_VOLUMES)) {
+            DockerHostRecord docker = DockerHostRecord.read(RECORD);
+            new SwarmVolumeReturn(
+                            docker,
+                            DockerSettings.load(DockerSettings.SKEP_FILE).dataRoot())
+                    .run("-before-" + records.timeOf(RECORD_NAME), report);
+            records.delete(NEWER_VOLUMES);
+        }
+    }
+
     /** Keeps all that Skep has stored, where a later adoption does not take it for its own. */
     private void setSkepDataAside() throws IOException {
         Path dataRoot = DockerSettings.load(DockerSettings.SKEP_FILE).dataRoot();
         // A repeated step gets the same name.
-        Instant undone = Files.getLastModifiedTime(RECORD).toInstant().truncatedTo(ChronoUnit.SECONDS);
-        Path kept = dataRoot.resolve(UNDONE + undone.toString().replace(":", ""));
+        Path kept = dataRoot.resolve(UNDONE + records.timeOf(RECORD_NAME));
         PrivateFiles.createDirectory(kept);
         try (Stream<Path> entries = Files.list(dataRoot)) {
             for (Path entry : entries.toList()) {
@@ -269,7 +289,7 @@ public final class HostAdoption {
         }
         report.accept(AdoptionFindings.note(
                 FindingCode.ADOPTION_UNDO_DATA_KEPT,
-                "what was written to volumes under Skep is in " + kept + "/engine/volumes"));
+                "the volumes that were created under Skep are in " + kept + "/engine/volumes"));
     }
 
     private void unlock() throws IOException {

@@ -64,10 +64,10 @@ final class AdoptionTest {
                 assertThat(swarm.adopt(0, KEY + "--undo --yes")).contains("/var/lib/skep/undone-");
                 swarm.assertWhole(false);
                 assertThat(swarm.docker("service ls --format '{{.Name}}'")).doesNotContain("later");
-                assertThat(swarm.inDatabase("cat /data/rows")).isEqualTo("before");
-                assertThat(manager.shell("cat /var/lib/skep/undone-*/engine/volumes/data/_data/rows")
+                assertThat(swarm.inDatabase("cat /data/rows")).isEqualTo("before\nafter");
+                assertThat(manager.shell("cat /var/lib/docker/volumes/data-before-*/_data/rows")
                                 .expect())
-                        .isEqualTo("before\nafter");
+                        .isEqualTo("before");
 
                 traffic.stopAndJoin();
                 System.out.println("requests answered: " + traffic.answered);

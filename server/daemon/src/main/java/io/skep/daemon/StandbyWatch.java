@@ -14,7 +14,6 @@ final class StandbyWatch {
     private final NodeRunner node;
     private final StandbyAlarm alarm;
     private @Nullable Thread sending;
-    private boolean wasSilent;
 
     StandbyWatch(NodeRunner node, StandbyAlarm alarm) {
         this.node = node;
@@ -24,8 +23,7 @@ final class StandbyWatch {
     /** Does not block. */
     void check() {
         Optional<Survivor.Silence> silence = node.managerSilence();
-        wasSilent |= silence.isPresent();
-        if (wasSilent && (sending == null || !sending.isAlive())) {
+        if ((sending == null || !sending.isAlive()) && (silence.isPresent() || alarm.isRaised())) {
             sending = Thread.ofVirtual().name("standby-alarm").start(() -> send(silence));
         }
     }

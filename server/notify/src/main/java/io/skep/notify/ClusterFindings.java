@@ -11,6 +11,7 @@ import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.run.BackupStatus;
 import io.skep.common.NodeCondition;
 import io.skep.control.data.verdict.ProtectionFindings;
+import io.skep.control.data.verdict.StandbyRepository;
 import io.skep.control.data.verdict.UnprotectedApps;
 import io.skep.control.data.volume.BackupRepositories;
 import io.skep.control.deployment.update.RejectedServiceImages;
@@ -79,6 +80,7 @@ public final class ClusterFindings {
             findings.addAll(AppBackupFindings.of(state));
             findings.addAll(missingSafeguards(state));
             findings.addAll(UnprotectedApps.of(state));
+            findings.addAll(StandbyRepository.findings(state));
             findings.addAll(RebootFindings.of(state));
             findings.addAll(ShutdownFindings.of(state));
             findings.addAll(ComposeProjectFindings.of(state));

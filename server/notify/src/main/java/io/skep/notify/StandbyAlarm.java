@@ -53,6 +53,11 @@ public final class StandbyAlarm {
         }
     }
 
+    /** Returns whether a channel has yet to learn that the silence has ended. */
+    public boolean isRaised() {
+        return !told.isEmpty();
+    }
+
     public void ended() throws InterruptedException {
         for (Map.Entry<ChannelSettings, String> each : Map.copyOf(told).entrySet()) {
             if (send(

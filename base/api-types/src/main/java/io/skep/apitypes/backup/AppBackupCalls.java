@@ -37,6 +37,10 @@ public final class AppBackupCalls {
             .takesBytes(BYTES)
             .returnsBytes(BYTES);
 
+    /** Takes a BackupRepository, and fails unless the node can open it. */
+    public static final ApiRoute<None, None, None> OPEN_REPOSITORY =
+            ApiRoute.of("POST", "/skep/local-backup/open").takesBytes(BYTES).returnsBytes(BYTES);
+
     /** Takes a ProjectBackupOrder, and returns a ProjectRecipe. */
     public static final ApiRoute<None, None, None> SAVE_PROJECT =
             ApiRoute.of("POST", "/skep/local-backup/save-app").takesBytes(BYTES).returnsBytes(BYTES);

@@ -15,6 +15,7 @@ import io.skep.provision.recover.ClusterRecovery;
 import io.skep.provision.recover.ExistingData;
 import io.skep.provision.recover.RecoveryRequest;
 import io.skep.provision.recover.RecoveryRequest.Replacement;
+import io.skep.provision.recover.ReturningUsers;
 import io.skep.provision.recover.StateDownload;
 import io.skep.provision.recover.SurvivorPlan;
 import io.skep.provision.recover.SurvivorRecovery;
@@ -173,7 +174,8 @@ public final class RecoverCommand implements Callable<Integer> {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask before installing and restoring; a takeover needs --node-is-off too")
+            description =
+                    "Do not ask before installing and restoring, and keep all users; a takeover needs --node-is-off too")
     private boolean confirmed;
 
     /** Takes the unescaped streams, because the installation's progress moves the cursor. */
@@ -271,13 +273,23 @@ public final class RecoverCommand implements Callable<Integer> {
         }
         plan.requirePossible();
         console.print(plan.summary());
+        ReturningUsers users = new ReturningUsers(console, plan.backup());
+        // Nothing is revoked without a manager's knowledge, unless another has replaced it.
+        boolean outdated =
+                !survivor.status().manager() || !survivor.status().replacement().isEmpty();
+        if (outdated) {
+            users.announce();
+        }
         if (!dryRun) {
             // Otherwise an earlier run has moved everything.
             if (!survivor.status().quorum() || plan.movesData()) {
                 confirmOff(JsonFields.printable(plan.lostNames()));
             }
+            if (outdated && !confirmed) {
+                users.ask();
+            }
             new SurvivorRecovery(api, console, plan, survivor)
-                    .run(advertiseAddress, new ExistingData(console, existing), timeout);
+                    .run(advertiseAddress, users, new ExistingData(console, existing), timeout);
         }
         return true;
     }
@@ -321,11 +333,15 @@ public final class RecoverCommand implements Callable<Integer> {
         if (recovery.check()) {
             recovery.resumeState();
         } else {
+            ReturningUsers users = new ReturningUsers(console, backup);
+            users.announce();
             if (!confirmed) {
                 terminal.out().println(recovery.caution());
                 Confirmation.require(terminal, "nothing was restored");
+                users.ask();
             }
             recovery.restoreState();
+            users.remove(api);
         }
         recovery.restoreApps(new ExistingData(console, existing));
     }

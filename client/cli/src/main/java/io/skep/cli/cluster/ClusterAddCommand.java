@@ -3,6 +3,7 @@ package io.skep.cli.cluster;
 import io.skep.cli.command.CommandContext;
 import io.skep.provision.apply.InventoryProbe;
 import io.skep.provision.host.HostConnector;
+import io.skep.provision.host.SkepHost;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryEditor;
 import io.skep.provision.inventory.InventoryHost;
@@ -14,6 +15,7 @@ import io.skep.provision.ssh.SshTarget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -29,6 +31,7 @@ import picocli.CommandLine.Parameters;
         name = "add",
         description = {
             "Add hosts to the cluster file, and apply it.",
+            "A new host gets the manager's docker CLI, Compose and registries, so that it can be a standby.",
             "A host that runs Docker keeps it, and can only be a worker."
         },
         footer = {"skep cluster add elm --role manager", "skep cluster add pi@192.168.1.13 --role witness"},
@@ -80,8 +83,41 @@ final class ClusterAddCommand implements Callable<Integer> {
                         + targets.stream().map(SshTarget::address).collect(Collectors.joining(", ")));
             }
             apply.run(terminal, options, connector, progress, false);
+            copyTools(options.inventory(terminal), connector, progress);
         }
         return CommandLine.ExitCode.OK;
+    }
+
+    /** The cluster works without them, so a failure is a warning. */
+    private void copyTools(Inventory inventory, HostConnector connector, ClusterProgress progress) throws IOException {
+        List<SshTarget> named = ClusterOptions.targets(destinations);
+        Map<Boolean, List<InventoryHost>> byAdded = inventory.hosts().stream()
+                .filter(host -> host.runsSkep() && host.role() != Role.WITNESS)
+                .collect(Collectors.partitioningBy(host -> named.stream().anyMatch(target -> isAt(host, target))));
+        InventoryHost manager = byAdded.getOrDefault(false, List.of()).stream()
+                .filter(InventoryHost::isManager)
+                .findFirst()
+                .orElse(null);
+        for (InventoryHost host : byAdded.getOrDefault(true, List.of())) {
+            try {
+                if (manager != null
+                        && connector.connect(manager.target(), manager.engine()) instanceof SkepHost source
+                        && connector.connect(host.target(), host.engine()) instanceof SkepHost added) {
+                    List<String> copied = added.copyToolsFrom(source);
+                    if (!copied.isEmpty()) {
+                        progress.note(
+                                host.name() + " has got from " + manager.name() + ": " + String.join(", ", copied));
+                    }
+                }
+            } catch (IOException e) {
+                progress.note("warning: failed to give " + host.name() + " the docker CLI, Compose and the registries'"
+                        + " certificates: " + e.getMessage() + "; run this command again");
+            }
+        }
+    }
+
+    private static boolean isAt(InventoryHost host, SshTarget target) {
+        return CanonicalAddress.of(host.name()).equalsIgnoreCase(CanonicalAddress.of(target.address()));
     }
 
     /** Skips the hosts of the file, so that repeating the command finishes an interrupted one. */
@@ -90,8 +126,7 @@ final class ClusterAddCommand implements Callable<Integer> {
         List<SshTarget> targets = new ArrayList<>();
         for (SshTarget target : ClusterOptions.targets(destinations)) {
             InventoryHost listed = inventory.hosts().stream()
-                    .filter(host ->
-                            CanonicalAddress.of(host.name()).equalsIgnoreCase(CanonicalAddress.of(target.address())))
+                    .filter(host -> isAt(host, target))
                     .findFirst()
                     .orElse(null);
             if (listed == null) {

@@ -15,7 +15,6 @@ import io.skep.cli.volume.MoveFollower;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.common.label.StackLabels;
 import io.skep.dashboard.report.CommandPlan;
-import io.skep.http.ApiExchange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,21 +59,13 @@ final class AppFailbackCommand implements Callable<Integer> {
         } else if (format.isJson()) {
             throw new IOException("conflicting options: --all takes no --format json");
         }
-        List<String> failed = new ArrayList<>();
-        boolean moved = false;
+        AppFailures failures = new AppFailures(terminal);
+        List<Boolean> moved = new ArrayList<>();
         for (AppKey app : target.all()) {
-            try {
-                moved |= takeHome(app.key());
-            } catch (ApiExchange.UnreachableException e) {
-                throw e;
-            } catch (IOException e) {
-                terminal.warn(printable(String.valueOf(e.getMessage())));
-                failed.add(StackLabels.appName(app.key()));
-            }
+            failures.attempt(app, () -> moved.add(takeHome(app.key())));
         }
-        if (!failed.isEmpty()) {
-            throw new IOException("not back home: " + String.join(", ", failed) + "; see above");
-        } else if (!moved) {
+        failures.requireNone("not back home:");
+        if (!moved.contains(true)) {
             terminal.out().println("No app is away from home.");
         }
         return 0;

@@ -26,7 +26,6 @@ import io.skep.dashboard.report.CommandPlan;
 import io.skep.dashboard.report.DataLoss;
 import io.skep.dashboard.report.MayLoseData;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiExchange;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;
 import java.io.IOException;
@@ -122,10 +121,11 @@ final class AppProtectCommand implements Callable<Integer>, MayLoseData {
             description = "Do not wait for the copies")
     private boolean detach;
 
-    private final Set<String> failed = new LinkedHashSet<>();
+    private final AppFailures failures;
 
     AppProtectCommand(CommandContext terminal) {
         this.terminal = terminal;
+        this.failures = new AppFailures(terminal);
     }
 
     @Override
@@ -168,9 +168,8 @@ final class AppProtectCommand implements Callable<Integer>, MayLoseData {
             }
             results = List.copyOf(applied.values());
         }
-        if (!failed.isEmpty()) {
-            throw new IOException("failed for " + String.join(", ", failed) + "; see above");
-        } else if (format.isJson()) {
+        failures.requireNone("failed for");
+        if (format.isJson()) {
             terminal.printJson(JsonEncoder.object(results.getFirst()));
         } else if (plans.isEmpty()) {
             terminal.out().println(off ? "No app is protected." : "There is no app to protect.");
@@ -185,20 +184,11 @@ final class AppProtectCommand implements Callable<Integer>, MayLoseData {
         }
     }
 
-    private interface Step {
-        void run() throws IOException, InterruptedException;
-    }
-
-    /** With {@code --all}, one app's failure does not stop the others. */
-    private void attempt(AppKey app, Step step) throws IOException, InterruptedException {
-        try {
+    private void attempt(AppKey app, AppFailures.Step step) throws IOException, InterruptedException {
+        if (all) {
+            failures.attempt(app, step);
+        } else {
             step.run();
-        } catch (IOException e) {
-            if (!all || e instanceof ApiExchange.UnreachableException) {
-                throw e;
-            }
-            terminal.warn(printable(StackLabels.appName(app.key()) + ": " + e.getMessage()));
-            failed.add(StackLabels.appName(app.key()));
         }
     }
 

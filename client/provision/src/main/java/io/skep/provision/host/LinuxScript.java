@@ -136,6 +136,19 @@ final class LinuxScript {
         return load("replication-close").set("FIREWALL", firewall).set("PORTS", FirewallRule.REPLICA_PORTS);
     }
 
+    static LinuxScript packTools(boolean withPrograms) throws IOException {
+        return load("tools-pack").set("PROGRAMS", withPrograms);
+    }
+
+    /** Reads the output of {@link #packTools}. */
+    static LinuxScript unpackTools() throws IOException {
+        return load("tools-unpack");
+    }
+
+    static LinuxScript findCompose() {
+        return new LinuxScript("docker compose version 2>/dev/null || true\n");
+    }
+
     static LinuxScript commit() throws IOException {
         return load("commit");
     }

@@ -2,6 +2,7 @@ package io.skep.provision.host;
 
 import io.skep.common.json.JsonView;
 import io.skep.provision.ssh.RootShell;
+import io.skep.provision.ssh.SshProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -83,6 +84,21 @@ public final class SkepHost extends LinuxHost {
     /** Installs the packages for replicated volumes that apt has. If that fails, the user only gets a notice. */
     public void installReplicationPackages() throws IOException {
         run(LinuxScript.installReplicationPackages());
+    }
+
+    /**
+     * Copies from another host what this one lacks to run that one's projects: the docker CLI, Compose, and the CA
+     * certificates of registries. Before Debian 13, no package of the distribution has the CLI without Docker Engine.
+     *
+     * @return what it has got
+     */
+    public List<String> copyToolsFrom(SkepHost source) throws IOException {
+        LinuxScript pack = LinuxScript.packTools(run(LinuxScript.findCompose()).isBlank());
+        try (SshProcess archive = source.shell().open(pack.text(), pack.variables(LinuxDaemon.SKEP))) {
+            return run(LinuxScript.unpackTools(), archive.input()::transferTo)
+                    .lines()
+                    .toList();
+        }
     }
 
     /** Examines the host, with the data directory of these settings and the interface between the nodes. */

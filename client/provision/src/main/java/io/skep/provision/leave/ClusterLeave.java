@@ -139,6 +139,7 @@ public final class ClusterLeave {
 
     private LeaveJournal prepare(LeavePlan plan, LeaveRequest request) throws IOException, InterruptedException {
         LeaveJournal journal = host.record(plan.journal());
+        plan.protections().run(progress);
         for (StackReturn stack : plan.stacks()) {
             stack.gathering().run(text -> progress.status(stack.stack(), text));
         }

@@ -43,6 +43,7 @@ final class LeavePlan {
     private final List<StackReturn> stacks = new ArrayList<>();
     private final List<String> running = new ArrayList<>();
     private final List<String> completed = new ArrayList<>();
+    private final EndingProtections protections;
 
     /** @param interrupted an earlier run, which may have stopped services */
     LeavePlan(
@@ -61,6 +62,7 @@ final class LeavePlan {
         this.request = request;
         this.cluster = ClusterContents.read(manager);
         this.adoption = host.adoption();
+        this.protections = new EndingProtections(manager);
         if (interrupted != null) {
             List<String> down = cluster.services().stream()
                     .filter(service -> service.flag("Down"))
@@ -75,6 +77,10 @@ final class LeavePlan {
 
     List<StackReturn> stacks() {
         return stacks;
+    }
+
+    EndingProtections protections() {
+        return protections;
     }
 
     /** Docker Engines cannot manage a cluster of Skep. */
@@ -215,6 +221,7 @@ final class LeavePlan {
     private void planHost(NodeDeparture departure) throws IOException {
         findings.note(
                 "Skep stops, and Docker runs again. Skep's backups, proxy, DNS names and notifications end on this host");
+        protections.plan(cluster, nodeId, findings);
         if (endsCluster()) {
             findings.note("it is the last Skep node, so the cluster ends");
             if (cluster.nodes().size() > 1) {
@@ -236,6 +243,7 @@ final class LeavePlan {
             boolean here = volume.ownerId().equals(nodeId);
             String stack = Objects.requireNonNullElse(volume.stack(), "");
             if (users.isEmpty()
+                    && !StackLabels.isProject(stack)
                     && !here
                     && !volume.ownerId().isEmpty()
                     && (leaving.contains(stack) || cameFromHost(stack))) {
@@ -243,6 +251,7 @@ final class LeavePlan {
                         + "; to take it along, first run skep volume move");
             } else if (volume.replication() != null
                     && volume.replication().standbyId().equals(nodeId)
+                    && !protections.covers(volume)
                     && Collections.disjoint(users, leaving)) {
                 findings.warn("volume " + volume.name() + " loses its standby");
             }
@@ -285,6 +294,7 @@ final class LeavePlan {
         for (VolumeDetails volume : now.volumes()) {
             if (DataGathering.isReplicated(volume)
                     && volume.ownerId().equals(nodeId)
+                    && !protections.covers(volume)
                     && now.users(volume).isEmpty()) {
                 findings.block("the unused volume " + volume.name()
                         + " is replicated; run: skep volume replicate --undo " + volume.name());

@@ -32,6 +32,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -44,7 +45,6 @@ public final class SurvivorPlan {
     enum Source {
         COPY,
         BACKUP,
-        /** It may lack writes that the state does not tell of, so its owner decides. */
         REPLICA,
         NONE
     }
@@ -160,10 +160,16 @@ public final class SurvivorPlan {
                                         List.of(),
                                         Source.BACKUP,
                                         "",
-                                        Times.of(project.getOutcome().getSucceededAt()),
+                                        asOf(project),
                                         List.of(project),
                                         null)))
                 .toList();
+    }
+
+    /** A backup ends long after its moment if the upload is slow, and a copy from in between is newer. */
+    private static Instant asOf(ProjectBackup backup) {
+        return Times.of(
+                backup.hasAsOf() ? backup.getAsOf() : backup.getOutcome().getSucceededAt());
     }
 
     static boolean isOfProject(VolumeRecord volume) {
@@ -200,7 +206,7 @@ public final class SurvivorPlan {
         return isOfProject(volume)
                 ? backupOf(volume)
                         .filter(project -> !hasCopy(volume) || includes(project, volume))
-                        .map(project -> Times.of(project.getOutcome().getSucceededAt()))
+                        .map(project -> asOf(project))
                 : Optional.of(Times.of(volume.getLastBackup().getAt())).filter(_ -> volume.hasLastBackup());
     }
 
@@ -256,16 +262,16 @@ public final class SurvivorPlan {
                 : null;
         List<Part> choices = new ArrayList<>();
         CompleteCopy copy = first.getPeriodic().getCopy();
+        ReplicaPair pair = first.getReplication().getPair();
         if (hasCopy(first)) {
             choices.add(new Part(apps, volumes, Source.COPY, copy.getLocation().getNodeId(), Times.of(copy.getAsOf())));
+        } else if (!isLost(pair.getStandbyId())) {
+            wholeUntil(pair)
+                    .ifPresent(time -> choices.add(new Part(apps, volumes, Source.REPLICA, pair.getStandbyId(), time)));
         }
-        String replicaId = first.getReplication().getPair().getStandbyId();
-        boolean backupIsNewer = saved != null && (choices.isEmpty() || saved.isAfter(Times.of(copy.getAsOf())));
-        if ((choices.isEmpty() || backupIsNewer)
-                && !isLost(replicaId)
-                && hasBeenWhole(first.getReplication().getPair())) {
-            return new Part(apps, volumes, Source.REPLICA, replicaId, null);
-        } else if (saved != null) {
+        if (saved != null) {
+            boolean backupIsNewer = choices.isEmpty()
+                    || saved.isAfter(Objects.requireNonNull(choices.getFirst().time()));
             List<ProjectBackup> projects = volumes.stream()
                     .flatMap(volume -> backupOf(volume).stream())
                     .distinct()
@@ -277,17 +283,17 @@ public final class SurvivorPlan {
                 : choices.getFirst().orElse(choices.size() > 1 ? choices.get(1) : null);
     }
 
-    /** Returns false for a replica whose first sync has not ended. */
-    private static boolean hasBeenWhole(ReplicaPair pair) {
-        return pair.hasInSyncUntil()
-                || switch (pair.getState()) {
-                    case IN_SYNC, PROMOTING, RECOVERING -> true;
-                    case CONVERTING, ALONE, SYNCING, REVERTING, UNRECOGNIZED -> false;
-                };
+    /** Returns the time up to which a replica has every write; nothing if its first sync has not ended. */
+    private Optional<Instant> wholeUntil(ReplicaPair pair) {
+        return switch (pair.getState()) {
+            case IN_SYNC, PROMOTING, RECOVERING -> Optional.of(backup.createdAt());
+            case CONVERTING, ALONE, SYNCING, REVERTING, UNRECOGNIZED ->
+                Optional.of(Times.of(pair.getInSyncUntil())).filter(_ -> pair.hasInSyncUntil());
+        };
     }
 
     /** Returns the state to take over with. */
-    StateBackup backup() {
+    public StateBackup backup() {
         return backup;
     }
 
@@ -320,13 +326,14 @@ public final class SurvivorPlan {
 
     public boolean movesData() {
         return !parts(Source.COPY).isEmpty()
+                || !parts(Source.REPLICA).isEmpty()
                 || !parts(Source.BACKUP).isEmpty()
                 || !otherDataOfStacks().isEmpty();
     }
 
     /** Returns the apps that stay down, because some of their data does not return. */
     Set<String> blockedApps() {
-        return Stream.concat(parts(Source.NONE).stream(), parts(Source.REPLICA).stream())
+        return parts(Source.NONE).stream()
                 .flatMap(part -> part.apps().stream())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -380,12 +387,7 @@ public final class SurvivorPlan {
                 .sorted(Comparator.comparing(List<String>::getFirst))
                 .forEach(rows::add);
         for (ProjectBackup saved : otherDataOfStacks()) {
-            Part part = new Part(
-                    Set.of(SavedApps.appName(saved.getName())),
-                    List.of(),
-                    Source.BACKUP,
-                    "",
-                    Times.of(saved.getOutcome().getSucceededAt()));
+            Part part = new Part(Set.of(SavedApps.appName(saved.getName())), List.of(), Source.BACKUP, "", asOf(saved));
             saved.getDataList().forEach(data -> rows.add(row(part, data.getSource(), "")));
         }
         List<String> heading = new ArrayList<>();
@@ -403,23 +405,23 @@ public final class SurvivorPlan {
     }
 
     private List<String> row(Part part, String data, String owner) {
-        String newest = switch (part.source()) {
-            case COPY -> "copy on " + nodeName(part.holderId());
-            case BACKUP ->
-                "backup"
-                        + (part.fallback() == null
-                                ? ""
-                                : ", or else copy on "
-                                        + nodeName(part.fallback().holderId()));
-            case REPLICA -> "replica on " + nodeName(part.holderId());
-            case NONE -> "only on " + owner;
-        };
+        Part next = part.source() == Source.BACKUP ? part.fallback() : null;
+        String newest = place(part, owner) + (next == null ? "" : ", or else " + place(next, owner));
         Instant time = part.time();
         return List.of(
                 part.apps().isEmpty() ? "-" : String.join(", ", part.apps()),
                 data,
                 newest,
                 time == null ? "-" : "the writes since " + time.truncatedTo(ChronoUnit.SECONDS));
+    }
+
+    private String place(Part part, String owner) {
+        return switch (part.source()) {
+            case COPY -> "copy on " + nodeName(part.holderId());
+            case BACKUP -> "backup";
+            case REPLICA -> "replica on " + nodeName(part.holderId());
+            case NONE -> "only on " + owner;
+        };
     }
 
     private static boolean returns(Part part, Node node, String project) {
@@ -450,12 +452,6 @@ public final class SurvivorPlan {
                 .flatMap(part -> part.apps().stream())
                 .distinct()
                 .forEach(app -> notes.add(app + " has data without a copy or a backup, and waits for its node."));
-        for (Part part : parts(Source.REPLICA)) {
-            String name = part.volumes().getFirst().getName();
-            notes.add("The replica of " + name
-                    + " may lack the last writes. If the volume still waits afterwards, use it with: skep volume adopt "
-                    + name + " --node " + nodeName(part.holderId()));
-        }
         for (Node node : lost) {
             for (ReportedProject project : node.getDescription().getProjects().getProjectsList()) {
                 if (ArrivedProjects.hasLeft(state, node.getId(), project.getName())) {

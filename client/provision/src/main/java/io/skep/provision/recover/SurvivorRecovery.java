@@ -62,7 +62,7 @@ public final class SurvivorRecovery {
         this.survivor = survivor;
     }
 
-    public void run(String advertiseAddress, ExistingData existing, Duration timeout)
+    public void run(String advertiseAddress, ReturningUsers users, ExistingData existing, Duration timeout)
             throws IOException, InterruptedException {
         RepositoryAccess named = survivor.repository();
         if (named != null && survivor.status().manager()) {
@@ -72,6 +72,7 @@ public final class SurvivorRecovery {
         if (!survivor.status().quorum()) {
             takeOver(advertiseAddress);
         }
+        users.remove(api);
         // Otherwise the node has the shipped files, and the copies need not wait for a repository that may be gone.
         if (named != null) {
             loadFromRepository(named);
@@ -80,6 +81,7 @@ public final class SurvivorRecovery {
         restoreOtherDataOfStacks(existing);
         List<Part> backups = new ArrayList<>(plan.parts(Source.BACKUP));
         backups.addAll(fallbacks(useCopies(plan.parts(Source.COPY)), "its backup"));
+        backups.addAll(fallbacks(useCopies(plan.parts(Source.REPLICA)), "its backup"));
         if (plan.hasRepository()) {
             boolean reachable = isRepositoryWithinReach(backups);
             if (named == null && reachable) {
@@ -170,7 +172,10 @@ public final class SurvivorRecovery {
         for (Part part : parts) {
             String volume = part.volumes().getFirst().getName();
             try {
-                beginFailover(volume, part.holderId());
+                // A replica follows the periodic copies of its tasks, and a cluster with a quorum may have moved it.
+                if (!api.call(VolumeRoutes.INSPECT.at(volume)).ownerId().equals(part.holderId())) {
+                    beginFailover(volume, part.holderId());
+                }
                 console.awaitFailover(api, volume, plan.nodeName(part.holderId()));
                 failedOver = true;
                 console.say("Failed over "

@@ -10,6 +10,9 @@ import io.skep.backup.file.age.AgePassphrase;
 import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiExchange;
+import io.skep.wire.BackupRepository;
+import io.skep.wire.BackupSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -63,7 +66,8 @@ public record SurvivorState(
         }
         StateBackup shared = credentials.namesRepository() ? null : shared(api, credentials);
         if (shared != null) {
-            return new SurvivorState(nodeId, status, ArrivedProjects.apply(api, shared, nodeId, status), null);
+            StateBackup newest = orNewerInRepository(api, shared);
+            return new SurvivorState(nodeId, status, ArrivedProjects.apply(api, newest, nodeId, status), null);
         } else if (!credentials.namesRepository()) {
             console.say("This worker has no copy of the cluster state, so it needs a backup.");
         }
@@ -71,6 +75,36 @@ public record SurvivorState(
         installer.install();
         StateBackup saved = StateDownload.fromRepository(api, repository, status.clusterId(), null);
         return new SurvivorState(nodeId, status, ArrivedProjects.apply(api, saved, nodeId, status), repository);
+    }
+
+    /** A worker that was off or cut off knows nothing of the backups, failovers and revocations of that time. */
+    private static StateBackup orNewerInRepository(ApiClient api, StateBackup shared) throws IOException {
+        if (!shared.cluster().getBackups().hasSettings()) {
+            return shared;
+        }
+        BackupSettings settings = shared.cluster().getBackups().getSettings();
+        BackupRepository repository = settings.getRepository();
+        RepositoryAccess access = new RepositoryAccess(
+                repository.getLocation(),
+                settings.getPassword(),
+                repository.getS3AccessKeyId(),
+                repository.getS3SecretAccessKey(),
+                repository.getS3Region(),
+                repository.getSshPrivateKey(),
+                repository.getSshKnownHosts(),
+                repository.getRestUsername(),
+                repository.getRestPassword(),
+                repository.getCaCertificate());
+        try {
+            StateBackup saved =
+                    StateDownload.fromRepository(api, access, shared.cluster().getId(), null);
+            return saved.state().version() > shared.state().version() ? saved : shared;
+        } catch (ApiExchange.UnreachableException e) {
+            throw e;
+        } catch (IOException _) {
+            // The takeover says so, and goes on with the copies.
+            return shared;
+        }
     }
 
     static void requireAlone(SurvivorStatus status) throws IOException {

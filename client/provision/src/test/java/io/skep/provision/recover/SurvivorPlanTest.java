@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The manager oak is lost, and the worker elm survives with a state from 03:00. */
 final class SurvivorPlanTest {
@@ -148,6 +150,24 @@ final class SurvivorPlanTest {
         volume.getReplicationBuilder().getPairBuilder().setState(ReplicaPair.State.IN_SYNC);
         state.put(Kind.VOLUME, volume.build());
         assertThat(volumes(plan(), Source.REPLICA)).containsExactly("shop_db");
+        assertThat(plan().blockedApps()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"01:00, 'backup, or else replica on elm', 02:00", "02:30, replica on elm, 02:30"})
+    void comparesAReplicaThatHasFallenBehindWithTheBackup(String inSyncUntil, String newest, String since) {
+        addVolume("shop_db", "", "02:00");
+        VolumeRecord.Builder volume =
+                Objects.requireNonNull(state.state().volumes().get("shop_db")).toBuilder();
+        volume.getReplicationBuilder()
+                .getPairBuilder()
+                .setStandbyId("elm")
+                .setState(ReplicaPair.State.ALONE)
+                .setInSyncUntil(Times.of(at(inSyncUntil)));
+        state.put(Kind.VOLUME, volume.build());
+
+        assertThat(plan().summary().table())
+                .contains(List.of("shop", "shop_db", newest, "the writes since " + at(since)));
     }
 
     @Test

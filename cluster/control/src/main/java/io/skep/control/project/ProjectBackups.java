@@ -238,8 +238,11 @@ public final class ProjectBackups {
 
     /** Records the end of a backup. What the owner has accepted meanwhile stays. */
     public static void finish(ClusterBackups.Builder backups, ProjectBackup result, Instant now) {
-        ProjectBackup.Builder record = require(backups, result.getKey()).clearStartedAt();
-        record.getOutcomeBuilder().setError(result.getOutcome().getError());
+        ProjectBackup.Builder record = require(backups, result.getKey());
+        if (result.getOutcome().getError().isEmpty()) {
+            record.setAsOf(record.hasStartedAt() ? record.getStartedAt() : ProtoTimes.timestamp(now));
+        }
+        record.clearStartedAt().getOutcomeBuilder().setError(result.getOutcome().getError());
         if (!result.getOutcome().getError().isEmpty()) {
             return;
         }

@@ -1,5 +1,6 @@
 package io.skep.api.app;
 
+import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
@@ -9,6 +10,7 @@ import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.operations.EngineProvider;
 import io.skep.operations.project.LocalProjectBackups;
 import io.skep.operations.project.ProjectJournals;
+import io.skep.wire.BackupRepository;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.InventoryOrder;
 import io.skep.wire.ProjectBackupOrder;
@@ -26,6 +28,10 @@ public final class LocalProjectEndpoints {
                 Router.InputMode.WHOLE,
                 call -> bytes(
                         projects.inventory(InventoryOrder.parseFrom(call.raw().body()))));
+        router.add(AppBackupCalls.OPEN_REPOSITORY, Router.InputMode.WHOLE, call -> {
+            projects.open(BackupRepository.parseFrom(call.raw().body()));
+            return bytes(Empty.getDefaultInstance());
+        });
         router.add(
                 AppBackupCalls.SAVE_PROJECT,
                 Router.InputMode.WHOLE,

@@ -3,6 +3,7 @@ package io.skep.backup.app;
 import io.skep.apitypes.backup.AppBackupCalls;
 import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.wire.AppBackup;
+import io.skep.wire.BackupRepository;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
 import io.skep.wire.InventoryOrder;
@@ -27,6 +28,9 @@ public interface AppNodes {
 
     /** Writes an archive of an image to a file, unless that would fill the disk. */
     void exportImage(Node node, AppBackup.Image image, Path file) throws IOException, InterruptedException;
+
+    /** Fails unless a node can read a repository. */
+    void openRepository(Node node, BackupRepository repository) throws IOException, InterruptedException;
 
     NodeInventory inventory(Node node, InventoryOrder order) throws IOException, InterruptedException;
 

@@ -40,6 +40,7 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
     private final NodeConditions conditions;
     private final InstantSource clock;
     private final Instant createdAt;
+    private final StandbyTrials standbys = new StandbyTrials();
 
     /** By the names of the repositories. */
     private final Map<String, Instant> lastAttempts = new ConcurrentHashMap<>();
@@ -85,6 +86,9 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
             if (!dueVolumes(repository.localState()).isEmpty()) {
                 jobs.add(LeaderJob.once("due-backups" + suffix, AFTER_INTERRUPTION, _ -> runDue(repository)));
             }
+        }
+        if (!standbys.due(cluster.localState()).isEmpty()) {
+            jobs.add(LeaderJob.once("standby-repository", AFTER_INTERRUPTION, _ -> standbys.run(cluster)));
         }
         conditions.replace(NodeCondition.Type.BACKUP, problems);
         return jobs;

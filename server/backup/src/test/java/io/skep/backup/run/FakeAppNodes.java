@@ -4,6 +4,7 @@ import io.skep.apitypes.backup.AppBackupCalls;
 import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.backup.app.AppNodes;
 import io.skep.wire.AppBackup;
+import io.skep.wire.BackupRepository;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
 import io.skep.wire.InventoryOrder;
@@ -51,6 +52,9 @@ final class FakeAppNodes implements AppNodes {
     public SavedPaths savePaths(Node node, AppBackupCalls.Selection selection) {
         return SavedPaths.newBuilder().addAllAbsent(selection.paths()).build();
     }
+
+    @Override
+    public void openRepository(Node node, BackupRepository repository) {}
 
     @Override
     public NodeInventory inventory(Node node, InventoryOrder order) {

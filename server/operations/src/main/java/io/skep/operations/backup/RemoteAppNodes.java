@@ -15,6 +15,7 @@ import io.skep.operations.NodeRequests;
 import io.skep.operations.ParallelCalls;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AppBackup;
+import io.skep.wire.BackupRepository;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
 import io.skep.wire.InventoryOrder;
@@ -82,6 +83,11 @@ final class RemoteAppNodes implements AppNodes {
         ByteString request = ByteString.copyFromUtf8(JsonText.compact(JsonEncoder.tree(selection)));
         return SavedPaths.parseFrom(within(
                 ANSWER_TIMEOUT, node, () -> NodeRequests.send(cluster, node, AppBackupCalls.SAVE_PATHS.at(), request)));
+    }
+
+    @Override
+    public void openRepository(Node node, BackupRepository repository) throws IOException, InterruptedException {
+        var _ = NodeRequests.send(cluster, node, AppBackupCalls.OPEN_REPOSITORY.at(), repository.toByteString());
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.skep.operations.project;
 
 import io.skep.apitypes.ApiException;
 import io.skep.apitypes.backup.AppRestoreReport;
+import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.common.EngineException;
 import io.skep.engine.Engine;
@@ -12,6 +13,7 @@ import io.skep.operations.inventory.FormerContainers;
 import io.skep.operations.inventory.HostSettings;
 import io.skep.operations.inventory.NodeData;
 import io.skep.task.data.backup.Moments;
+import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupScope;
 import io.skep.wire.DrillOrder;
 import io.skep.wire.DrillRecord;
@@ -125,6 +127,15 @@ public final class LocalProjectBackups {
                 found.putPinnedBytes(source, data.bytes(source));
             }
             return found.build();
+        });
+    }
+
+    public void open(BackupRepository repository) throws InterruptedException {
+        var _ = run("the repository", () -> {
+            try (Restic restic = new Restic(repository, host.directories())) {
+                restic.open();
+                return true;
+            }
         });
     }
 

@@ -8,6 +8,7 @@ import io.skep.e2e.lab.DebianLab;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.ProvisionedLab;
+import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -63,6 +64,55 @@ final class InstalledTakeoverTest {
             assertThat(laptop.nodes()).containsExactly("two1 Ready manager", "two2 Ready");
             laptop.run(0, "skep app failback notes --context home");
             assertThat(starts(home)).isEqualTo("two1\ntwo2\ntwo1");
+        }
+    }
+
+    @Test
+    void aComposeServerGetsAStandbyAndLeavesWithThePlainCommands() throws IOException {
+        try (ComposeServer server = new ComposeServer("pair")) {
+            DebianHost home = server.host;
+            Shell.run("cp", server.lab.image().toString(), home.directory() + "/image.tar")
+                    .expect();
+            home.shell("""
+                    plugins=/usr/libexec/docker/cli-plugins
+                    install -D %s$plugins/docker-compose $plugins/docker-compose
+                    docker load -i image.tar
+                    mkdir -p /srv/notes/files /etc/docker/certs.d/registry.home
+                    echo public >/etc/docker/certs.d/registry.home/ca.crt
+                    echo private >/etc/docker/certs.d/registry.home/client.key
+                    cd /srv/notes
+                    printf first >files/index.html
+                    echo 'services: {web: {image: "bb:1", command: httpd -f -h /files, stop_signal: SIGKILL, restart: always,
+                      ports: ["8081:80"], volumes: ["./files:/files", "data:/data"]}}
+                    volumes: {data: {}}' >compose.yaml
+                    docker compose up -d
+                    """.formatted(System.getProperty("skep.newer.docker"))).expect();
+            server.installClient();
+            server.type(ComposeServer.ADOPT);
+            DebianHost standby = server.addHosts(2).getFirst();
+
+            assertThat(server.type("skep cluster add " + standby.name())).contains("the docker CLI, Docker Compose");
+            assertThat(standby.shell("ls /etc/docker/certs.d/registry.home").expect())
+                    .isEqualTo("ca.crt");
+            server.type("SKEP_BACKUP_PASSPHRASE=honey skep app protect --all --yes");
+
+            home.machine().disconnect();
+            standby.shell("SKEP_BACKUP_PASSPHRASE=honey skep recover --yes --node-is-off")
+                    .expect();
+            assertThat(standby.shell("cd /srv/notes; printf away >files/index.html; docker compose ps --services")
+                            .expect())
+                    .isEqualTo("web");
+
+            home.machine().reconnect();
+            Await.untilSucceeds(() -> standby.shell("skep app failback --all --dry-run"));
+            standby.shell("skep app failback --all").expect();
+            assertThat(server.type(ComposeServer.LEAVE))
+                    .contains("the protection of project notes ends")
+                    .doesNotContain("unused");
+            home.machine().awaitPage("8081", "away");
+            assertThat(home.shell("! systemctl -q is-active skepd && ls /srv/notes")
+                            .lines())
+                    .containsExactly("compose.yaml", "files");
         }
     }
 

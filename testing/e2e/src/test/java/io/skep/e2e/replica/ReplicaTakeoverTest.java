@@ -45,7 +45,7 @@ final class ReplicaTakeoverTest {
         assertThat(cluster.awaitSync(VOLUME).standby()).isEqualTo(2);
         assertThat(writer.awaitWrites()).isEqualTo(1);
         cluster.lab.control("poweroff", 1);
-        followAdvice(cluster, cluster.skep(2, RECOVER + password).expect());
+        takeOverWithReplica(cluster, password);
         assertThat(writer.awaitWrites()).isEqualTo(2);
         writer.verify();
 
@@ -79,7 +79,7 @@ final class ReplicaTakeoverTest {
         cluster.lab.control("partition", 1);
         write(cluster, 1, "unheard");
         Await.untilPrints(() -> cluster.skep(2, "recover --dry-run"), "replica on ");
-        followAdvice(cluster, cluster.skep(2, RECOVER).expect());
+        takeOverWithReplica(cluster, "");
         write(cluster, 2, "away");
 
         cluster.lab.control("heal", 1);
@@ -90,10 +90,9 @@ final class ReplicaTakeoverTest {
         assertThat(inTask(cluster, 1, "ls /data")).isEqualTo("db\nshared\nunheard");
     }
 
-    private static void followAdvice(ReplicaCluster cluster, String output) {
-        assertThat(output).contains("replica on " + cluster.lab.name(2), "skep " + adopt(cluster, 2));
-        Await.untilPrints(() -> cluster.skep(2, "status"), "skep " + adopt(cluster, 2));
-        cluster.skep(2, adopt(cluster, 2)).expect();
+    private static void takeOverWithReplica(ReplicaCluster cluster, String options) {
+        assertThat(cluster.skep(2, RECOVER + options).expect())
+                .contains("replica on " + cluster.lab.name(2), "The recovered apps answer");
     }
 
     private static String adopt(ReplicaCluster cluster, int guest) {

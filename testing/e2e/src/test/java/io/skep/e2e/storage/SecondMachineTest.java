@@ -83,7 +83,14 @@ final class SecondMachineTest {
         Await.untilPrints(() -> machines.attempt(home, "skep status || true"), "it has no standby");
         machines.sh(
                 home,
-                "skep backup configure --repository $PWD/repository --password-file ../password; skep backup run; skep app protect notes -y");
+                "skep app policy " + standby.name()
+                        + " approved; skep backup configure --repository $PWD/repository --password-file ../password");
+        assertThat(machines.attempt(home, "skep backup run").out())
+                .contains("/wiki: snapshot", "host " + standby.name() + ": restic");
+        Await.untilPrints(
+                () -> machines.attempt(home, "skep status --all || true"), "cannot read the backup repository");
+        assertThat(machines.sh(home, "skep app protect notes -y"))
+                .contains(standby.name() + " cannot read the repository");
         String before = starts("wiki");
 
         machines.powerOff(home);
@@ -111,6 +118,29 @@ final class SecondMachineTest {
                 .contains("Project notes is back home", "Project wiki is back home");
         home.awaitPage("8081", "away");
         home.awaitPage("8082", "away");
+        assertThat(machines.sh(home, "find . -name '*.replaced-*'"))
+                .as("old data without writes of its own")
+                .isEmpty();
+        assertThat(machines.attempt(standby, "skep status --all").out()).doesNotContain("old data");
+    }
+
+    @Test
+    void aStandbyThatWasOffFindsTheNewerBackupAndAsksAboutUsers() throws IOException {
+        deploy(home, "notes", "8081");
+        machines.sh(home, """
+                skep proxy up --lan-domain lab.internal; skep dashboard up skep.lab.internal
+                skep user invite anna --all-apps; skep user invite vic --all-apps
+                skep backup configure --repository $PWD/../repository --password-file ../password
+                skep app protect --all -y --password-file ../password""");
+        machines.powerOff(standby);
+        machines.sh(home, "printf later >notes/files/index.html; skep backup run; skep user rm vic");
+        machines.powerOff(home);
+        machines.powerOn(standby);
+
+        assertThat(machines.sh(standby, "printf 'off\\nvic\\n' | skep recover --password-file ../password"))
+                .contains("backup, or else copy on", "even if you have revoked it since: anna, vic.", "Revoked vic.");
+        standby.awaitPage("8081", "later");
+        assertThat(standby.skep("user", "ls").expect()).contains("anna").doesNotContain("vic");
     }
 
     @Test

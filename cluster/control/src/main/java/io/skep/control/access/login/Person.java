@@ -1,8 +1,8 @@
 package io.skep.control.access.login;
 
-import io.skep.control.model.KnownUsers;
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
+import io.skep.store.KnownUsers;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;

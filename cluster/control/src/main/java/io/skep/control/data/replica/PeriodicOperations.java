@@ -61,7 +61,9 @@ public final class PeriodicOperations {
                         copy.getLocation().getId() + attempt,
                         kept.getNodeId(),
                         List.of(volume),
-                        about(copy, order(state, volume, Role.KEEP, volume.getNodeId()))));
+                        about(copy, order(state, volume, Role.KEEP, volume.getNodeId()))
+                                .setCopyChanged(
+                                        !volume.getPeriodic().getCopyChanges().isEmpty())));
             }
         }
     }

@@ -239,7 +239,8 @@ public final class Verdicts {
                 + (effect.nodes().isEmpty() ? "stays up" : "returns on " + String.join(", ", effect.nodes()))
                 + (effect.command().isEmpty() ? "" : " after \"" + effect.command() + "\"")
                 + (times.size() > 1 ? "; its data on other nodes does not go back to the same time" : "")
-                + (reachable ? "" : "; its clients may need another node's address");
+                + (reachable ? "" : "; its clients may need another node's address")
+                + (effect.command().equals(Survivors.COMMAND) ? StandbyRepository.caveat(state, effect.nodes()) : "");
         return new AppVerdict(
                 app,
                 isStack,

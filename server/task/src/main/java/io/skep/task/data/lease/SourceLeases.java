@@ -18,6 +18,7 @@ import io.skep.wire.PeriodicOrder;
 import io.skep.wire.PeriodicReport;
 import io.skep.wire.RenewLeasesRequest;
 import io.skep.wire.SourceRecords;
+import io.skep.wire.SourceRecords.SentData;
 import io.skep.wire.SourceRecords.Source;
 import io.skep.wire.SourceStanding;
 import io.skep.wire.Task;
@@ -153,6 +154,20 @@ public final class SourceLeases implements AutoCloseable {
                                     .build()));
             return next.build();
         });
+    }
+
+    /** Returns how data was just before its last complete pass, if that is known. */
+    public SentData sentData(String name) {
+        return source(records.get(), name).getSent();
+    }
+
+    public synchronized void setSentData(String name, SentData sent) throws IOException {
+        if (records.get().containsSources(name) && !sentData(name).equals(sent)) {
+            records.update(known -> known.toBuilder()
+                    .putSources(
+                            name, source(known, name).toBuilder().setSent(sent).build())
+                    .build());
+        }
     }
 
     /** Lets the next pass accept other directories at some host paths, and below them. */
@@ -295,7 +310,10 @@ public final class SourceLeases implements AutoCloseable {
                 next.putSources(
                         name,
                         known.hasClaim()
-                                ? wanted.toBuilder().setClaim(known.getClaim()).build()
+                                ? wanted.toBuilder()
+                                        .setClaim(known.getClaim())
+                                        .setSent(known.getSent())
+                                        .build()
                                 : wanted);
             } else if (standing == SourceStanding.SOURCE_UNGUARDED && known.hasClaim()) {
                 next.putSources(name, known.toBuilder().clearGuardId().build());

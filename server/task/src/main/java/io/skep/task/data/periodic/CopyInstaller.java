@@ -1,6 +1,7 @@
 package io.skep.task.data.periodic;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.skep.common.EngineException;
 import io.skep.common.label.StackLabels;
 import io.skep.common.volume.OldData;
 import io.skep.engine.container.VolumeUsers;
@@ -58,6 +59,7 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
     private final Path volumesDirectory;
     private final ClaimedPaths paths;
     private final StandbyPlaces places;
+    private final FormerData former;
 
     CopyInstaller(
             VolumeOperation operation,
@@ -65,7 +67,9 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
             Supplier<VolumeUsers> users,
             Path volumesDirectory,
             ClaimedPaths paths,
-            StandbyPlaces places) {
+            StandbyPlaces places,
+            FormerData former) {
+        this.former = former;
         this.operation = operation;
         this.volumes = volumes;
         this.users = users;
@@ -105,7 +109,7 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
                 LOG.info("periodic copy: installed the copy of {}", ClaimedPaths.title(claim));
             }
             String kept = setAside(claim, suffix);
-            if (!kept.isEmpty()) {
+            if (!kept.isEmpty() && !(root.getDiscardsFormer() && discard(claim, kept))) {
                 report.addAllKept(PeriodicWorkers.kept(operation, claim, kept));
             }
         }
@@ -145,6 +149,7 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
                     each.getKey(),
                     next.getRootsOrThrow(each.getKey()).toBuilder()
                             .setTree(tree.toString())
+                            .setDiscardsFormer(former.hasNoOwnWrites(each.getValue(), operation.getPeriodic()))
                             .build());
         }
         inspect(copy);
@@ -208,11 +213,11 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
         Path home = detach(root);
         Path data = ExternalData.dataIn(home);
         VolumeGeneration generation = new VolumeGeneration(claim.getUid(), claim.getGeneration());
-        Volume former = volumes.get().find(name);
-        if (Files.exists(data) && (former == null || !former.getMountpoint().equals(data.toString()))) {
+        Volume present = volumes.get().find(name);
+        if (Files.exists(data) && (present == null || !present.getMountpoint().equals(data.toString()))) {
             generation.markHome(home);
-            if (former != null) {
-                var _ = ExternalData.setAside(volumes.get(), former, OldData.volumeName(name, suffix));
+            if (present != null) {
+                var _ = ExternalData.setAside(volumes.get(), present, OldData.volumeName(name, suffix));
             }
             CreateVolume request = CreateVolume.newBuilder()
                     .setName(name)
@@ -268,6 +273,21 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
         }
         PathSwap.replace(path, staging.resolve(HostPathStaging.TREE), suffix);
         AtomicFiles.deleteTree(staging);
+    }
+
+    /** Returns false if the old data stays, which must not fail the installation. */
+    private boolean discard(VolumeClaim claim, String kept) {
+        try {
+            if (claim.getHostPath().isEmpty()) {
+                volumes.get().remove(kept, true);
+            } else {
+                AtomicFiles.deleteTree(Path.of(kept));
+            }
+            return true;
+        } catch (IOException | EngineException e) {
+            LOG.warn("periodic copy: failed to delete the old data in {}: {}", kept, e.getMessage());
+            return false;
+        }
     }
 
     /** Returns where the installation has put the former data, or the empty string. */

@@ -4,6 +4,7 @@ import io.skep.common.EngineException;
 import io.skep.common.volume.OldData;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.OwnDirectories;
+import io.skep.engine.copy.TreeFingerprint;
 import io.skep.engine.copy.TreeSize;
 import io.skep.engine.gate.DatabaseKind;
 import io.skep.engine.record.Volume;
@@ -13,12 +14,14 @@ import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
+import io.skep.task.data.lease.SourceLeases;
 import io.skep.task.data.path.BoundPath;
 import io.skep.task.data.path.ClaimedPaths;
 import io.skep.task.data.path.HostPathStaging;
 import io.skep.task.data.path.PathSwap;
 import io.skep.wire.KeptFiles;
 import io.skep.wire.PeriodicOrder;
+import io.skep.wire.SourceRecords.SentData;
 import io.skep.wire.StandbyRecord.Root;
 import io.skep.wire.VolumeClaim;
 import java.io.IOException;
@@ -52,8 +55,10 @@ final class FormerData {
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
     private final ClaimedPaths paths;
+    private final SourceLeases leases;
 
-    FormerData(Supplier<Volumes> volumes, Supplier<VolumeUsers> users, ClaimedPaths paths) {
+    FormerData(Supplier<Volumes> volumes, Supplier<VolumeUsers> users, ClaimedPaths paths, SourceLeases leases) {
+        this.leases = leases;
         this.volumes = volumes;
         this.users = users;
         this.paths = paths;
@@ -111,6 +116,23 @@ final class FormerData {
         }
         // A machine that was reinstalled has nothing.
         return root == null ? Optional.empty() : Optional.of(kept.build());
+    }
+
+    /** Notes that the copy of an order has taken over from this node. */
+    void supersede(VolumeClaim claim, PeriodicOrder order) throws IOException {
+        SentData sent = leases.sentData(claim.getName());
+        boolean hasAll = sent.getCopyId().equals(order.getLocation().getId())
+                && sent.getPass() <= order.getPass()
+                && !order.getCopyChanged();
+        leases.setSentData(
+                claim.getName(), sent.toBuilder().setSuperseded(hasAll).build());
+    }
+
+    /** Returns whether the old data is exactly what another node has continued, so that nobody needs it. */
+    boolean hasNoOwnWrites(VolumeClaim claim, PeriodicOrder order) throws IOException {
+        SentData sent = leases.sentData(claim.getName());
+        Path root = sent.getSuperseded() || order.getReplaceList().contains(claim.getName()) ? find(claim) : null;
+        return root != null && TreeFingerprint.of(root).equals(Optional.of(sent.getFingerprint()));
     }
 
     /** Decides whether the old data becomes the base of a new copy, and where the replaced files go. */

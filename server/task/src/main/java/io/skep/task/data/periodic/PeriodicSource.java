@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.engine.copy.CopyRefresher;
+import io.skep.engine.copy.TreeFingerprint;
 import io.skep.engine.copy.TreeSize;
 import io.skep.task.data.lease.SourceLeases;
 import io.skep.task.data.path.BoundPath;
@@ -18,6 +19,7 @@ import io.skep.wire.HostPathState;
 import io.skep.wire.PassOffer;
 import io.skep.wire.PeriodicOrder;
 import io.skep.wire.PeriodicReport;
+import io.skep.wire.SourceRecords.SentData;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeProgress;
@@ -29,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -146,9 +149,29 @@ final class PeriodicSource implements VolumeWorker {
         if (order.getLast()) {
             checks.requireNoWriters(true);
         }
+        Map<String, ByteString> fingerprints = new HashMap<>();
+        roots.forEach((source, root) -> TreeFingerprint.of(root).ifPresent(hash -> fingerprints.put(source, hash)));
         send(refreshers.apply(manifests), roots);
+        for (VolumeClaim claim : found) {
+            recordSent(claim, fingerprints.getOrDefault(ClaimedPaths.source(claim), ByteString.EMPTY));
+        }
         if (!replaced.isEmpty()) {
             leases.recordSent(found);
+        }
+    }
+
+    /** An idle pass writes nothing. */
+    private void recordSent(VolumeClaim claim, ByteString fingerprint) throws IOException {
+        SentData known = leases.sentData(claim.getName());
+        String copyId = order.getLocation().getId();
+        if (!known.getFingerprint().equals(fingerprint) || !known.getCopyId().equals(copyId) || known.getSuperseded()) {
+            leases.setSentData(
+                    claim.getName(),
+                    SentData.newBuilder()
+                            .setFingerprint(fingerprint)
+                            .setCopyId(copyId)
+                            .setPass(order.getPass())
+                            .build());
         }
     }
 

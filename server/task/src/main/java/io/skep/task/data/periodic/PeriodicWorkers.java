@@ -72,7 +72,7 @@ public final class PeriodicWorkers {
         this.leases = leases;
         this.guard = guard;
         this.places = new StandbyPlaces(Objects.requireNonNull(volumesDirectory.getParent()), paths);
-        this.former = new FormerData(volumes, users, paths);
+        this.former = new FormerData(volumes, users, paths, leases);
         this.emptied = new EmptiedData(volumes, volumesDirectory);
     }
 
@@ -124,7 +124,7 @@ public final class PeriodicWorkers {
             case INSTALL ->
                 onCopy(operation, (stored, report) -> {
                     projects.beforeInstall(stored);
-                    new CopyInstaller(projects.narrowed(false), volumes, users, volumesDirectory, paths, places)
+                    new CopyInstaller(projects.narrowed(false), volumes, users, volumesDirectory, paths, places, former)
                             .run(stored, report);
                     projects.install();
                 });
@@ -185,6 +185,7 @@ public final class PeriodicWorkers {
                 for (VolumeClaim claim : operation.getVolumesList()) {
 
                     leases.killWriters(claim);
+                    former.supersede(claim, operation.getPeriodic());
                     former.describe(claim, Times.of(operation.getPeriodic().getAsOf()))
                             .ifPresent(report::addKept);
                 }

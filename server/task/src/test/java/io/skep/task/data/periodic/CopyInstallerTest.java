@@ -9,6 +9,7 @@ import io.skep.agent.transport.ManagerTransport;
 import io.skep.engine.container.TestEngine;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.CopyRefresher;
+import io.skep.engine.copy.TreeFingerprint;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.volume.ExternalData;
@@ -17,13 +18,20 @@ import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeHandover;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.LinuxFiles;
+import io.skep.task.data.backup.EngineVolumeJobs;
 import io.skep.task.data.lease.LeaseGuard;
+import io.skep.task.data.lease.LeasedWriters;
+import io.skep.task.data.lease.SourceLeases;
+import io.skep.task.data.path.BoundPath;
 import io.skep.task.data.path.ClaimedPaths;
 import io.skep.task.data.path.PathSwap;
 import io.skep.wire.CopyLocation;
 import io.skep.wire.KeptFiles;
+import io.skep.wire.PeriodicOrder;
 import io.skep.wire.PeriodicReport;
+import io.skep.wire.SourceRecords.SentData;
 import io.skep.wire.StandbyRecord;
+import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.io.IOException;
@@ -54,6 +62,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -68,7 +77,14 @@ final class CopyInstallerTest implements VolumeOperator.Context {
     private final Path dataRoot = engine.fixture.directory;
     private final ClaimedPaths paths = new ClaimedPaths(dataRoot, List::of);
     private final StandbyPlaces places = new StandbyPlaces(dataRoot, paths);
-    private final FormerData former = new FormerData(engine::volumes, this::users, paths);
+    private final SourceLeases leases = new SourceLeases(
+            dataRoot.resolve("leases"),
+            new LeasedWriters(
+                    engine::containers,
+                    new EngineVolumeJobs(engine::containers, engine::execs, dataRoot, dataRoot).pauses(),
+                    engine.fences.freezer(dataRoot),
+                    dataRoot));
+    private final FormerData former = new FormerData(engine::volumes, this::users, paths, leases);
     private final VolumeOperation.Builder operation =
             VolumeOperation.newBuilder().setId("operation");
     private final CopyLocation.Builder location =
@@ -273,6 +289,45 @@ final class CopyInstallerTest implements VolumeOperator.Context {
         assertThat(photos.resolve("film")).hasSize(256L << 20);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "nothing, true",
+        "a later write, false",
+        "an older copy, false",
+        "another copy, false",
+        "a changed copy, false"
+    })
+    void deletesOldDataOnlyIfTheCopyThatTookOverHadAllOfIt(String difference, boolean deleted) throws Exception {
+        Files.writeString(Files.createDirectories(photos).resolve("beach"), "before the failover");
+        VolumeClaim claim = operation.getVolumesList().stream()
+                .filter(each -> each.getName().equals("photos"))
+                .findFirst()
+                .orElseThrow();
+        try (leases) {
+            var _ = leases.beforePass(operation.getPeriodic(), List.of(claim));
+            leases.setSentData(
+                    "photos",
+                    SentData.newBuilder()
+                            .setFingerprint(TreeFingerprint.of(photos).orElseThrow())
+                            .setCopyId("away")
+                            .setPass(7)
+                            .build());
+            PeriodicOrder.Builder keep = PeriodicOrder.newBuilder()
+                    .setPass(difference.equals("an older copy") ? 6 : 7)
+                    .setCopyChanged(difference.equals("a changed copy"));
+            keep.getLocationBuilder().setId(difference.equals("another copy") ? "elsewhere" : "away");
+            former.supersede(claim, keep.build());
+            pass();
+            if (difference.equals("a later write")) {
+                Files.writeString(photos.resolve("scan"), "only here");
+            }
+
+            assertThat(install().containsKey("photos")).isNotEqualTo(deleted);
+        }
+        assertThat(PathSwap.setAside(new BoundPath(photos))).hasSize(deleted ? 0 : 1);
+        assertThat(photos.resolve("beach")).hasContent("copied");
+    }
+
     @Test
     void installedDataBecomesTheCopyAgainAfterAMove() throws Exception {
         Path disk = mount("disk");
@@ -410,7 +465,14 @@ final class CopyInstallerTest implements VolumeOperator.Context {
 
     private Map<String, String> install() throws Exception {
         PeriodicReport.Builder report = PeriodicReport.newBuilder();
-        new CopyInstaller(operation.build(), engine::volumes, this::users, dataRoot.resolve("volumes"), paths, places)
+        new CopyInstaller(
+                        operation.build(),
+                        engine::volumes,
+                        this::users,
+                        dataRoot.resolve("volumes"),
+                        paths,
+                        places,
+                        former)
                 .run(stored(), report);
         return kept(report);
     }

@@ -1,9 +1,9 @@
-package io.skep.control.model;
+package io.skep.store;
 
 import io.skep.common.network.UserNames;
-import io.skep.store.ClusterState;
 import io.skep.wire.Access;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -13,7 +13,7 @@ public final class KnownUsers {
 
     /** Returns the sorted names that have a credential, an access rule or a remembered role. */
     public static List<String> names(ClusterState state) {
-        Access access = Lookups.requireCluster(state).getAccess();
+        Access access = Objects.requireNonNull(state.cluster()).getAccess();
         Set<String> names = new TreeSet<>();
         access.getRulesList().forEach(rule -> names.add(rule.getSubject()));
         access.getIssuedList().forEach(certificate -> names.add(certificate.getUser()));

@@ -23,6 +23,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -167,6 +168,17 @@ final class Browser implements AutoCloseable {
 
     void open(String url) {
         send("POST", session + "/url", Map.of("url", url));
+    }
+
+    /** Returns the text of a page, or none if the server has no certificate for its name. */
+    Optional<String> read(String url) {
+        try {
+            open(url);
+        } catch (AssertionError e) {
+            assertThat(e).hasMessageContaining("ERR_SSL_UNRECOGNIZED_NAME_ALERT");
+            return Optional.empty();
+        }
+        return Optional.of(text("body"));
     }
 
     /** Runs a function body in the page, and returns its result; a promise is awaited. */

@@ -4,6 +4,7 @@ import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
 import io.skep.e2e.storage.ProjectRound.Form;
+import io.skep.e2e.storage.ProjectRound.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -33,6 +34,7 @@ final class ProjectPair implements AutoCloseable {
 
     final ProjectMachines machines = new ProjectMachines("pfault");
     private final boolean witness;
+    private boolean hasRepository;
 
     ProjectPair(boolean witness) {
         this.witness = witness;
@@ -76,6 +78,7 @@ final class ProjectPair implements AutoCloseable {
             setRole(home(), "worker", round.form() == Form.STANDBY_MANAGES);
             setRole(standby(), "worker", round.form() == Form.HOME_MANAGES);
         }
+        configureBackups(round);
         String protect = "skep app protect ledger -y "
                 + switch (round.form()) {
                     case HOME_MANAGES -> "--password-file ../password";
@@ -90,6 +93,34 @@ final class ProjectPair implements AutoCloseable {
         ProjectTrial.require(
                 verdict.contains(witness ? "survives, loses" : "survives after a command"),
                 "the verdict is: " + verdict);
+    }
+
+    private void configureBackups(ProjectRound round) {
+        if (round.repository() != Repository.NO_REPOSITORY) {
+            machines.sh(
+                    manager(),
+                    "skep app policy %s approved; skep backup configure --yes --every 0 --password-file ../password --repository %s/repository-%d"
+                            .formatted(
+                                    standby().name(),
+                                    round.repository() == Repository.BOTH_REACH ? machines.lab.state() : machines.apps,
+                                    round.seed()));
+        } else if (hasRepository) {
+            machines.sh(manager(), "skep backup configure --disable --yes");
+        }
+        hasRepository = round.repository() != Repository.NO_REPOSITORY;
+    }
+
+    /** Backs up as the round says, if it has a repository. */
+    void backUp(ProjectRound round) {
+        if (!hasRepository) {
+            return;
+        }
+        String files = machines.apps + "/ledger/files";
+        machines.sh(
+                home(),
+                round.backup() == ProjectRound.Backup.INCOMPLETE
+                        ? "skep backup exclude %1$s; skep backup run; skep backup include %1$s".formatted(files)
+                        : "skep backup run");
     }
 
     private void form() throws IOException {

@@ -7,7 +7,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The cluster and the faults of one round of {@link ProjectCampaign}. All follow from the round's seed. */
-record ProjectRound(long seed, Form form, Victim victim, Fault fault, Moment moment, Answer answer, Sequel sequel) {
+record ProjectRound(
+        long seed,
+        Form form,
+        Victim victim,
+        Fault fault,
+        Moment moment,
+        Answer answer,
+        Sequel sequel,
+        Repository repository,
+        Backup backup) {
     /** Which machines are managers. */
     enum Form {
         HOME_MANAGES,
@@ -49,6 +58,21 @@ record ProjectRound(long seed, Form form, Victim victim, Fault fault, Moment mom
         RETURNS_LAST
     }
 
+    /** Which machines reach the backup repository. */
+    enum Repository {
+        NO_REPOSITORY,
+        BOTH_REACH,
+        HOME_REACHES
+    }
+
+    /** The last backup, compared with the last copy. */
+    enum Backup {
+        OLDER,
+        NEWER,
+        /** It is newer, and lacks the host path. */
+        INCOMPLETE
+    }
+
     /** Reads {@code SEED[,CHOICE...]}. A choice, such as {@code both-manage}, overrides that of the seed. */
     static ProjectRound parse(String text) {
         List<String> words = new ArrayList<>(List.of(text.split(",", 0)));
@@ -63,7 +87,11 @@ record ProjectRound(long seed, Form form, Victim victim, Fault fault, Moment mom
                 dealer.deal(Fault.class, 3, 2),
                 dealer.deal(Moment.class, 1, 2, 2, 1),
                 victim == Victim.HOME ? dealer.deal(Answer.class, 3, attended) : dealer.deal(Answer.class, 0, 1),
-                dealer.deal(Sequel.class, 3, 1, attended));
+                dealer.deal(Sequel.class, 3, 1, attended),
+                form == Form.HOME_MANAGES
+                        ? dealer.deal(Repository.class, 1, 2, 2)
+                        : dealer.deal(Repository.class, 1, 0, 0),
+                dealer.deal(Backup.class, 1, 2, 1));
         if (!words.isEmpty()) {
             throw new IllegalArgumentException(
                     "unknown or contradictory choices " + words + "; a round looks like " + round);
@@ -74,7 +102,7 @@ record ProjectRound(long seed, Form form, Victim victim, Fault fault, Moment mom
     @Override
     public String toString() {
         return seed + ","
-                + Stream.of(form, victim, fault, moment, answer, sequel)
+                + Stream.of(form, victim, fault, moment, answer, sequel, repository, backup)
                         .map(Dealer::word)
                         .collect(Collectors.joining(","));
     }

@@ -7,7 +7,9 @@ import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import io.skep.e2e.storage.ProjectRound.Answer;
+import io.skep.e2e.storage.ProjectRound.Backup;
 import io.skep.e2e.storage.ProjectRound.Fault;
+import io.skep.e2e.storage.ProjectRound.Repository;
 import io.skep.e2e.storage.ProjectRound.Sequel;
 import io.skep.e2e.storage.ProjectRound.Victim;
 import io.skep.e2e.storage.RowClient.Row;
@@ -65,9 +67,18 @@ final class ProjectTrial implements AutoCloseable {
     void run() throws InterruptedException {
         LabHost manager = pair.manager();
         client.awaitRow(home, LabSwarm.SOON);
+        if (round.backup() == Backup.OLDER) {
+            pair.backUp(round);
+        }
+        // The takeover must have every row from before this.
         Instant copied = Instant.now();
         Await.untilSucceeds(() -> pair.copyNow(manager));
         client.awaitRow(home, LabSwarm.SOON);
+        if (round.backup() != Backup.OLDER) {
+            Instant backedUp = Instant.now();
+            pair.backUp(round);
+            copied = round.backup() == Backup.NEWER && round.repository() == Repository.BOTH_REACH ? backedUp : copied;
+        }
         inject(manager);
         if (round.answer() == Answer.TAKEOVER) {
             takeOver(copied);
@@ -147,7 +158,9 @@ final class ProjectTrial implements AutoCloseable {
             Matcher stated =
                     Pattern.compile("ledger_data .* the writes since (\\S+)").matcher(out);
             require(stated.find(), "the plan states no loss:\n" + out);
-            safeUntil = Instant.parse(stated.group(1));
+            Matcher fallback = Pattern.compile("ledger returns from .*, without the writes since (\\S+Z)")
+                    .matcher(out);
+            safeUntil = Instant.parse((fallback.find() ? fallback : stated).group(1));
             require(
                     !safeUntil.plusSeconds(1).isBefore(copied),
                     "the plan has an older copy than the one of " + copied + ":\n" + out);
@@ -164,6 +177,10 @@ final class ProjectTrial implements AutoCloseable {
 
     /** Brings both machines back. The project answers on its owner whenever that one is on. */
     private void repair(LabHost owner) {
+        boolean isRecorded = owner != home && round.repository() == Repository.BOTH_REACH;
+        if (isRecorded) {
+            machines.sh(standby, "skep backup run");
+        }
         if (round.sequel() != Sequel.STAYS) {
             machines.powerOff(other);
         }
@@ -178,14 +195,17 @@ final class ProjectTrial implements AutoCloseable {
             client.setCutOff(victim, false);
         }
         if (round.sequel() == Sequel.RETURNS_LAST) {
-            if (victim == home) {
+            if (isRecorded && round.fault() == Fault.POWER) {
+                Await.untilPrints(
+                        () -> machines.attempt(home, "skep status || true"), "has made newer backups of ledger");
+            } else if (victim == home) {
                 // Nobody can tell it of a takeover, so it runs the project as Docker would.
                 client.awaitRow(home, ProjectPair.SETTLING);
             }
             boot(other, owner);
         }
         pair.awaitWhole();
-        if (owner != home && round.fault() == Fault.POWER && round.sequel() != Sequel.RETURNS_LAST) {
+        if (owner != home && round.fault() == Fault.POWER && (isRecorded || round.sequel() != Sequel.RETURNS_LAST)) {
             require(client.rows(home, returned).isEmpty(), "the old home has answered after its boot");
         }
         if (pair.hasWitness() && owner != home) {

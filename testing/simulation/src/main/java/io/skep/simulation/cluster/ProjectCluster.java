@@ -66,6 +66,7 @@ final class ProjectCluster {
         final String id;
         final HostProject project = new HostProject();
         final HostProjectCopies copies;
+        final boolean reachesRepository = random.nextBoolean();
         int offTurns;
         int cutOffTurns;
 
@@ -116,6 +117,9 @@ final class ProjectCluster {
     private List<String> managers;
     private boolean faulty;
     private boolean led = true;
+
+    /** The state in the backup repository. */
+    private ClusterState saved = ClusterState.empty();
 
     ProjectCluster(Form form, Trace trace, Random random, Consumer<Commit> observer) {
         this.trace = trace;
@@ -270,9 +274,25 @@ final class ProjectCluster {
                         : 0;
     }
 
-    /** Returns whether a node's state has every change of the project's node. The others need the volumes' marks. */
+    void backUp() {
+        if (hasLeader()) {
+            saved = state();
+        }
+    }
+
+    /**
+     * Returns the state that {@code skep recover} finds on a node. A worker has that from which its last orders came.
+     */
+    private ClusterState newestState(Host host) {
+        if (isManager(host)) {
+            return state();
+        }
+        return host.reachesRepository && saved.version() > host.seen.version() ? saved : host.seen;
+    }
+
+    /** Returns whether that state has every change of the project's node. The others need the volumes' marks. */
     boolean knowsOwner(Host host) {
-        return isManager(host) || ownership(host.seen).equals(ownership(state()));
+        return ownership(newestState(host)).equals(ownership(state()));
     }
 
     private static List<Object> ownership(ClusterState state) {
@@ -282,10 +302,10 @@ final class ProjectCluster {
                 : List.of(recipe.getUid(), recipe.getGeneration(), PeriodicCopies.isInstalling(recipe));
     }
 
-    /** As {@code RestoredCluster} does. A worker has the state from which its last orders came. */
+    /** As {@code RestoredCluster} does. */
     void takeOver(Host survivor) {
         log(() -> survivor.id + " takes over");
-        ClusterState backup = isManager(survivor) ? state() : survivor.seen;
+        ClusterState backup = newestState(survivor);
         Transaction transaction = new Transaction(backup, now());
         managers = List.of(survivor.id);
         for (Node known : SpecGenerator.sorted(backup, Kind.NODE)) {
@@ -305,6 +325,8 @@ final class ProjectCluster {
                         .setReconnectUntil(ProtoTimes.timestamp(now().plus(WORKER_TIMEOUT)))
                         .build());
         leader.restore(transaction.commit());
+        // The versions of a real takeover skip all earlier ones.
+        saved = ClusterState.empty();
         hosts.forEach(Host::restart);
     }
 

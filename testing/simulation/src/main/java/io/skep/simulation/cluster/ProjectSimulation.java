@@ -135,6 +135,7 @@ public final class ProjectSimulation {
                 }
             }
             case 5 -> cluster.changeLeader();
+            case 6, 7, 8 -> cluster.backUp();
             case 50, 51 -> move();
             case 52 ->
                 relocating |= change(update -> update.getPeriodicBuilder().setFailBack(true));

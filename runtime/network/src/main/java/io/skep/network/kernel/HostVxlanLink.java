@@ -230,6 +230,11 @@ public final class HostVxlanLink implements AutoCloseable {
         }
     }
 
+    /** Adds or replaces the route to one IPv4 address. */
+    public void addRoute(InetAddress destination, InetAddress gateway) throws IOException {
+        VxlanLinks.addRoute(netlink, new Subnet(destination, Integer.SIZE), gateway, index);
+    }
+
     /**
      * Adds a route, and the rule that selects it for marked packets from one link.
      *

@@ -12,6 +12,9 @@ final class MeshRules {
     /** The source of relayed IPv6 clients that are not on the LAN. */
     static final InetAddress OUTSIDE_RELAY = InetAddress.ofLiteral("127.249.0.6");
 
+    /** What tasks see of those clients: a reserved address, which no allow list for private ones admits. */
+    static final InetAddress OUTSIDE_CLIENTS = InetAddress.ofLiteral("240.0.0.6");
+
     private static final String BASE = """
              map ports { type inet_proto . inet_service : verdict; }
              # Ports that are bound to one address. NAT precedes the kernel's check for martian destinations, so
@@ -62,8 +65,7 @@ final class MeshRules {
              }
              chain postrouting {
               type nat hook postrouting priority 99; policy accept;
-              # A reserved address, which no allow list for private ones admits.
-              oifname { "BRIDGE", "LINK" } ip saddr OUTSIDE_RELAY snat to 240.0.0.6
+              oifname { "BRIDGE", "LINK" } ip saddr OUTSIDE_RELAY snat to OUTSIDE_CLIENTS
               # An application must not take the proxy's clients for LAN clients. The task's node sets the final address.
               oifname "BRIDGE" meta mark PROXY_TAG snat to PROXY_ADDRESS
               oifname "BRIDGE" ct original ip daddr PROXY_RANGE snat to PROXY_ADDRESS
@@ -150,6 +152,7 @@ final class MeshRules {
         String host = end.getAddress().length == 4 ? "snat to " + Subnet.text(end) : "masquerade";
         return (ingress.balancer() == null ? BASE : BASE + HAIRPIN)
                 .replace("OUTSIDE_RELAY", Subnet.text(OUTSIDE_RELAY))
+                .replace("OUTSIDE_CLIENTS", Subnet.text(OUTSIDE_CLIENTS))
                 .replace("PROXY_MASK", ProxyBackend.BLOCK_MASK)
                 .replace("PROXY_RANGE", ProxyBackend.RANGE.toString())
                 .replace("PROXY_ADDRESS", Subnet.text(ingress.proxyAddress()))

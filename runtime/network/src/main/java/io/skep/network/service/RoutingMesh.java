@@ -261,7 +261,7 @@ final class RoutingMesh {
     private HostVxlanLink openTunnel(Ingress ingress) throws IOException {
         InetAddress end = ingress.vtep();
         List<Subnet> addresses = addresses(ingress);
-        return HostVxlanLink.open(
+        HostVxlanLink tunnel = HostVxlanLink.open(
                 host,
                 LINK,
                 new HostVxlanLink.Spec(
@@ -273,6 +273,14 @@ final class RoutingMesh {
                         end.getAddress().length == 16),
                 addresses,
                 ingress.encrypted());
+        try {
+            // Even the loose source check needs a route, and a host may have no default one.
+            tunnel.addRoute(MeshRules.OUTSIDE_CLIENTS, hostAddress(end));
+        } catch (IOException e) {
+            tunnel.close();
+            throw e;
+        }
+        return tunnel;
     }
 
     /** Returns this host's tunnel addresses: one in the task range and one in the host range. */

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param services the services that mount it
  * @param mounts its mounts, or the former mounts of an unused volume
  * @param projectPath for the volume of a relative bind, the path in the project
- * @param stack the stack that has created it: empty for none, and absent if its node cannot be asked
+ * @param stack the stack that has created it, or {@code project:NAME} for a protected project: empty for none, and
+ *     absent if its node cannot be asked
  * @param node its owner's name: empty for none, and absent for a {@code local} volume
  * @param nodeId its owner's ID: empty for none, and absent for a {@code local} volume
  * @param generation the generation of its data; absent for a {@code local} volume

@@ -232,7 +232,7 @@ public final class StackVolumes {
             return otherUsers.get(name);
         }
         if (!owner.isEmpty() && !stacks.contains(owner)) {
-            return "it belongs to stack " + owner;
+            return "it belongs to " + StackLabels.title(owner);
         }
         if (owner.isEmpty() && !external.contains(name) && volume.stack() == null && volume.labels() == null) {
             undecided.add(name);

@@ -1,15 +1,21 @@
 package io.skep.provision.leave;
 
+import io.skep.apitypes.app.AppRoutes;
+import io.skep.apitypes.app.ProjectSummary;
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.StackProtectionRoutes;
 import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
+import io.skep.common.container.ProjectMember;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
-import io.skep.compose.deploy.StackApi;
+import io.skep.http.ApiClient;
 import io.skep.http.PollLoop;
 import io.skep.provision.apply.ProvisionProgress;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,12 +30,12 @@ import java.util.TreeSet;
 final class EndingProtections {
     private static final Duration POLL_PERIOD = Duration.ofMillis(250);
 
-    private final StackApi manager;
+    private final ApiClient manager;
 
     /** The apps, as the API names them. */
     private final Set<String> ending = new TreeSet<>();
 
-    EndingProtections(StackApi manager) {
+    EndingProtections(ApiClient manager) {
         this.manager = manager;
     }
 
@@ -39,7 +45,13 @@ final class EndingProtections {
                         && node.has("Description", "Engine", "Labels", SkepLabel.VERSION.key()))
                 .count();
         Map<String, VolumeDetails> apps = new TreeMap<>();
-        cluster.volumes().stream()
+        List<VolumeDetails> volumes = new ArrayList<>(cluster.volumes());
+        // A project may have no data but its containers and files, which the list of volumes leaves out.
+        for (ProjectSummary project : manager.call(AppRoutes.PROJECTS.at())) {
+            Optional.ofNullable(manager.find(VolumeRoutes.INSPECT.at(ProjectMember.recipeName(project.name()))))
+                    .ifPresent(volumes::add);
+        }
+        volumes.stream()
                 .filter(DataGathering::isReplicated)
                 .forEach(volume -> apps.putIfAbsent(Objects.requireNonNullElse(volume.stack(), ""), volume));
         apps.remove("");

@@ -230,6 +230,9 @@ final class VolumeListing {
     }
 
     private @Nullable String stack(String name, @Nullable VolumeRecord volume) {
+        if (volume != null && StackLabels.isProject(volume.getStack())) {
+            return volume.getStack();
+        }
         return (volume == null ? labelsOfCopies(name) : Stream.of(volume.getLabelsMap()))
                 .map(labels -> labels.getOrDefault(StackLabels.NAMESPACE, ""))
                 .max(Comparator.naturalOrder())

@@ -310,6 +310,8 @@ class EngineSwarmTest {
                 manager.docker("tag", "bb:" + tag, image + ":" + tag).expect();
                 manager.docker("push", "-q", image + ":" + tag).expect();
             }
+            // The cluster passes on an image that a manager has and no node can pull.
+            manager.docker("rmi", image + ":2").expect();
             create(manager, "known", image + ":1", "--with-registry-auth", "--mode", "global");
             swarm.awaitRunning(manager, "known", 3);
             create(manager, "stranger", image + ":2", "--constraint", "node.hostname==" + worker.name());

@@ -178,6 +178,10 @@ public final class NodeDeparture {
             progress.note("The cluster has ended. Its file is kept as " + kept + ".");
         } else {
             contexts.removeHost(safeName(host), remaining == null ? "" : safeName(remaining));
+            // A takeover swaps the roles, which the file does not know.
+            if (host.isManager() && remaining != null && !remaining.isManager()) {
+                InventoryEditor.setRole(file, remaining, InventoryHost.Role.MANAGER);
+            }
             InventoryEditor.remove(file, host);
         }
     }

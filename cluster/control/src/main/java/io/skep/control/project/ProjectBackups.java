@@ -1,11 +1,11 @@
 package io.skep.control.project;
 
+import com.google.protobuf.Timestamp;
 import io.skep.common.volume.OldData;
 import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.data.volume.BackupRules;
 import io.skep.control.data.volume.PeriodicCopies;
-import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -328,14 +328,11 @@ public final class ProjectBackups {
         moveNames(transaction, record.getName(), record.getNodeId(), change.getNodeId());
         ClusterState state = transaction.state();
         Node owner = Lookups.require(state, Kind.NODE, change.getNodeId());
+        Timestamp asOf = restoredMoment(record, change);
         ProtectedProjects.on(state, record.getNodeId(), record.getName()).stream()
                 .flatMap(recipe -> ProtectedProjects.records(state, recipe))
                 .forEach(volume -> transaction.put(
-                        Kind.VOLUME,
-                        PeriodicCopies.with(
-                                VolumeRecords.withOwner(state, volume, owner, now),
-                                next -> next.setHomeId(
-                                        PeriodicCopies.isAway(volume) ? next.getHomeId() : volume.getNodeId()))));
+                        Kind.VOLUME, PeriodicCopies.takenOverByBackup(state, volume, owner, asOf, now)));
         List.copyOf(record.getFormerNodesMap().keySet()).stream()
                 .filter(id -> state.nodes().get(id) == null)
                 .forEach(record::removeFormerNodes);
@@ -346,6 +343,16 @@ public final class ProjectBackups {
                             next -> move(other, next.putFormerNodes(lost, next.getGeneration()), change.getNodeId()));
         }
         move(backups, record.putFormerNodes(lost, record.getGeneration()), change.getNodeId());
+    }
+
+    /** Only the moment of the last backup is recorded; after an older one, every file counts as newer. */
+    private static Timestamp restoredMoment(ProjectBackup.Builder record, UpdateBackups.ProjectRestored change) {
+        boolean isLast = record.getDataList().stream()
+                .allMatch(data -> data.getReview()
+                        .getVerdict()
+                        .getSnapshot()
+                        .equals(change.getSnapshotsMap().get(data.getName())));
+        return isLast ? record.getAsOf() : Timestamp.getDefaultInstance();
     }
 
     /** Gives a project's HTTPS names and the record of its backups to the node that has it now. */

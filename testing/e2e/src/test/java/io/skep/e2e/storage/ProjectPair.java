@@ -116,11 +116,15 @@ final class ProjectPair implements AutoCloseable {
             return;
         }
         String files = machines.apps + "/ledger/files";
+        // A standby that does not reach the repository fails to save its settings.
+        String run = round.repository() == Repository.BOTH_REACH
+                ? "skep backup run"
+                : "skep backup run | grep '/ledger: snapshot'";
         machines.sh(
                 home(),
                 round.backup() == ProjectRound.Backup.INCOMPLETE
-                        ? "skep backup exclude %1$s; skep backup run; skep backup include %1$s".formatted(files)
-                        : "skep backup run");
+                        ? "skep backup exclude %1$s; %2$s; skep backup include %1$s".formatted(files, run)
+                        : run);
     }
 
     private void form() throws IOException {

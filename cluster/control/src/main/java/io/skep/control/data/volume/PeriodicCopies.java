@@ -1,5 +1,6 @@
 package io.skep.control.data.volume;
 
+import com.google.protobuf.Timestamp;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.label.StackLabels;
@@ -298,6 +299,20 @@ public final class PeriodicCopies {
                         next.setHomeId(homeId);
                     }
                 });
+    }
+
+    /** Gives a volume to the node that has restored it. The former one reports its newer files, as after a failover. */
+    public static VolumeRecord takenOverByBackup(
+            ClusterState state, VolumeRecord volume, Node owner, Timestamp asOf, Instant now) {
+        return with(VolumeRecords.withOwner(state, volume, owner, now), next -> {
+            next.setHomeId(isAway(volume) ? next.getHomeId() : volume.getNodeId());
+            if (volume.getPeriodic().hasCopy()) {
+                // Without a pass, that node never takes its data for what the owner has continued.
+                next.addKeptBuilder()
+                        .setNodeId(volume.getNodeId())
+                        .setSupersededBy(copy(volume).toBuilder().clearPass().setAsOf(asOf));
+            }
+        });
     }
 
     /** Converts a record from a backup. The lost cluster may have made more passes, or ended the lease. */

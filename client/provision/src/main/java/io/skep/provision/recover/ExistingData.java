@@ -1,7 +1,10 @@
 package io.skep.provision.recover;
 
+import io.skep.wire.VolumeRecord;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What {@code skep recover} does with data that a new node has already. It asks at most once. */
@@ -13,6 +16,7 @@ public final class ExistingData {
     }
 
     private final RecoveryConsole console;
+    private final Set<String> older = new HashSet<>();
     private @Nullable Choice choice;
 
     public ExistingData(RecoveryConsole console, @Nullable Choice choice) {
@@ -20,8 +24,20 @@ public final class ExistingData {
         this.choice = choice;
     }
 
-    /** Returns whether these places keep their data. */
-    boolean keeps(String node, List<String> places) throws IOException {
+    /** Notes that a record's live data was on a lost node, so that what a standby has in its place is older. */
+    void knowAsOlder(VolumeRecord volume) {
+        older.add(SurvivorPlan.isOfProject(volume) ? volume.getStack() : volume.getName());
+    }
+
+    /**
+     * Returns whether these places keep their data.
+     *
+     * @param subject a volume's name, or {@code project:NAME}
+     */
+    boolean keeps(String subject, String node, List<String> places) throws IOException {
+        if (choice == null && older.contains(subject)) {
+            return false;
+        }
         if (choice == null) {
             console.say("Node " + node + " already has " + String.join(", ", places)
                     + ", which may be newer than the backup.");

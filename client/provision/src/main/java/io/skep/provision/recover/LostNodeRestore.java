@@ -259,7 +259,9 @@ final class LostNodeRestore {
                     .withQuery(new VolumeRestorePreview.Query(node.id(), "", "")));
             if (preview.hasCopy()
                     && existing.keeps(
-                            node.name(), List.of(volume.hostPath().isEmpty() ? "volume " + name : volume.hostPath()))) {
+                            name,
+                            node.name(),
+                            List.of(volume.hostPath().isEmpty() ? "volume " + name : volume.hostPath()))) {
                 var _ = api.call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
                 console.say("Volume " + name + " keeps the data that node " + node.name() + " has.");
                 return;

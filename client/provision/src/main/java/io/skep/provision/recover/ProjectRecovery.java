@@ -3,6 +3,7 @@ package io.skep.provision.recover;
 import io.skep.apitypes.backup.AppRestoreReport;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.common.container.SavedApps;
+import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
 import io.skep.wire.ProjectBackup;
@@ -125,7 +126,9 @@ final class ProjectRecovery {
                 report = send(
                         app,
                         targets,
-                        places.isEmpty() || existing.keeps(report.node(), places) ? Existing.KEEP : Existing.REPLACE);
+                        places.isEmpty() || existing.keeps(StackLabels.PROJECT + app.getName(), report.node(), places)
+                                ? Existing.KEEP
+                                : Existing.REPLACE);
             }
             ownData.addAll(report.data());
             console.restored(title(app), report.snapshot(), report.time());

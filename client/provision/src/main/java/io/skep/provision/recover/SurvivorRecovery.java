@@ -221,6 +221,11 @@ public final class SurvivorRecovery {
                 .filter(volume -> !SurvivorPlan.isOfProject(volume))
                 .map(VolumeRecord::getName)
                 .collect(Collectors.toSet());
+        // As the copy would, the backup sets aside what an earlier failback has left.
+        parts.stream()
+                .flatMap(part -> part.volumes().stream())
+                .filter(volume -> volume.getPeriodic().hasCopy())
+                .forEach(existing::knowAsOlder);
         Map<String, String> replacements = new TreeMap<>();
         plan.lostNodes().forEach(node -> replacements.put(node.getId(), survivor.nodeId()));
         Map<ProjectBackup, String> targets = new LinkedHashMap<>();

@@ -110,9 +110,11 @@ final class InstalledTakeoverTest {
                     .contains("the protection of project notes ends")
                     .doesNotContain("unused");
             home.machine().awaitPage("8081", "away");
+            // The lab's root is an overlay, whose times cannot prove that old data is unchanged, so that stays.
             assertThat(home.shell("! systemctl -q is-active skepd && ls /srv/notes")
                             .lines())
-                    .containsExactly("compose.yaml", "files");
+                    .map(name -> name.replaceFirst("-[0-9TZ]+$", ""))
+                    .containsExactly("compose.yaml", "files", "files.replaced");
         }
     }
 

@@ -238,10 +238,14 @@ final class ProjectTrial implements AutoCloseable {
     private void goHome() {
         Await.untilPrintsOnly(() -> home.docker("ps", "--all", "--quiet"), "");
         Instant yielded = Instant.now();
-        Shell.Result refusal = machines.attempt(home, UP);
-        require(
-                refusal.status() != 0 && refusal.out().contains("is on node " + standby.name()),
-                "the old home lets Compose run:\n" + refusal.out());
+        // A container that the cron job has just created is removed under an attempt, which then has another error.
+        Await.untilContains(
+                () -> {
+                    Shell.Result refusal = machines.attempt(home, UP);
+                    require(refusal.status() != 0, "the old home lets Compose run:\n" + refusal.out());
+                    return refusal.out();
+                },
+                "is on node " + standby.name());
         client.awaitRow(standby, LabSwarm.SOON);
         List<Row> lost = judgeRows(standby);
         if (!lost.isEmpty()) {

@@ -89,7 +89,7 @@ class StackImagesTest {
         assertThat(up()).isEqualTo("two");
 
         manager.skep("image", "prune", "-af").expect();
-        manager.skep("stack", "rollback", stack).expect();
+        manager.skep("stack", "rollback", stack, "--yes").expect();
         assertThat(up()).isEqualTo("one");
     }
 

@@ -108,7 +108,7 @@ public final class ClusterRestore {
         }
     }
 
-    private static RepositoryAccess access(BackupRepository stored) {
+    static RepositoryAccess access(BackupRepository stored) {
         return new RepositoryAccess(
                 stored.getLocation(),
                 stored.getPassword(),

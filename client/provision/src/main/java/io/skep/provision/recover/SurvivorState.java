@@ -11,7 +11,6 @@ import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
-import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -83,18 +82,10 @@ public record SurvivorState(
             return shared;
         }
         BackupSettings settings = shared.cluster().getBackups().getSettings();
-        BackupRepository repository = settings.getRepository();
-        RepositoryAccess access = new RepositoryAccess(
-                repository.getLocation(),
-                settings.getPassword(),
-                repository.getS3AccessKeyId(),
-                repository.getS3SecretAccessKey(),
-                repository.getS3Region(),
-                repository.getSshPrivateKey(),
-                repository.getSshKnownHosts(),
-                repository.getRestUsername(),
-                repository.getRestPassword(),
-                repository.getCaCertificate());
+        // Only the administrator's password decrypts the cluster state.
+        RepositoryAccess access = ClusterRestore.access(settings.getRepository().toBuilder()
+                .setPassword(settings.getPassword())
+                .build());
         try {
             StateBackup saved =
                     StateDownload.fromRepository(api, access, shared.cluster().getId(), null);

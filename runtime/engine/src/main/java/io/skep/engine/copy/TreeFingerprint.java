@@ -24,6 +24,10 @@ public final class TreeFingerprint {
     /** Returns nothing for a tree that is too large, or that cannot be read. */
     public static Optional<ByteString> of(Path root) {
         try (Stream<Path> walk = Files.walk(root)) {
+            // Other file systems may let a file change without its time.
+            if (!ChangeFinder.hasExactTimes(Files.getFileStore(root).type())) {
+                return Optional.empty();
+            }
             List<Path> paths = walk.limit(ENTRIES_MAX + 1).sorted().toList();
             if (paths.size() > ENTRIES_MAX) {
                 return Optional.empty();
@@ -34,10 +38,7 @@ public final class TreeFingerprint {
                         Files.readAttributes(path, "unix:ino,size,ctime", LinkOption.NOFOLLOW_LINKS);
                 hash.putUnencodedChars(root.relativize(path) + "\0" + new TreeMap<>(status));
             }
-            // Other file systems may let a file change without its time.
-            return ChangeFinder.hasExactTimes(Files.getFileStore(root).type())
-                    ? Optional.of(ByteString.copyFrom(hash.hash().asBytes()))
-                    : Optional.empty();
+            return Optional.of(ByteString.copyFrom(hash.hash().asBytes()));
         } catch (IOException | UncheckedIOException _) {
             return Optional.empty();
         }

@@ -120,6 +120,14 @@ record ClusterContents(
                 && !(replicas.has() && replicas.number() == 0);
     }
 
+    /** Counts the nodes besides this one that run Skep, and not Docker Engine. */
+    long otherSkepNodes(String nodeId) {
+        return nodes.stream()
+                .filter(node -> !node.text("ID").equals(nodeId)
+                        && node.has("Description", "Engine", "Labels", SkepLabel.VERSION.key()))
+                .count();
+    }
+
     JsonView node(String id) {
         return nodes.stream()
                 .filter(node -> node.text("ID").equals(id))

@@ -7,7 +7,6 @@ import io.skep.apitypes.volume.StackProtectionRoutes;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.container.ProjectMember;
-import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.PollLoop;
@@ -40,10 +39,6 @@ final class EndingProtections {
     }
 
     void plan(ClusterContents cluster, String nodeId, LeaveFindings findings) throws IOException {
-        long staying = cluster.nodes().stream()
-                .filter(node -> !node.text("ID").equals(nodeId)
-                        && node.has("Description", "Engine", "Labels", SkepLabel.VERSION.key()))
-                .count();
         Map<String, VolumeDetails> apps = new TreeMap<>();
         List<VolumeDetails> volumes = new ArrayList<>(cluster.volumes());
         // A project may have no data but its containers and files, which the list of volumes leaves out.
@@ -67,7 +62,7 @@ final class EndingProtections {
                         + StackLabels.appName(app.getKey()) + " --to "
                         + cluster.node(nodeId).text("Description", "Hostname"));
             }
-            if ((here || (standby && staying < 2))
+            if ((here || (standby && cluster.otherSkepNodes(nodeId) < 2))
                     && manager.call(StackProtectionRoutes.INSPECT.at(app.getKey()))
                             .enabled()) {
                 ending.add(app.getKey());

@@ -85,10 +85,7 @@ final class LeavePlan {
 
     /** Docker Engines cannot manage a cluster of Skep. */
     boolean endsCluster() {
-        return request.isWholeHost()
-                && cluster.nodes().stream()
-                        .noneMatch(node -> !node.text("ID").equals(nodeId)
-                                && node.has("Description", "Engine", "Labels", SkepLabel.VERSION.key()));
+        return request.isWholeHost() && cluster.otherSkepNodes(nodeId) == 0;
     }
 
     LeaveFindings make(NodeDeparture departure) throws IOException {

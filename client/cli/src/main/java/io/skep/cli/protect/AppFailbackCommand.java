@@ -60,12 +60,16 @@ final class AppFailbackCommand implements Callable<Integer> {
             throw new IOException("conflicting options: --all takes no --format json");
         }
         AppFailures failures = new AppFailures(terminal);
-        List<Boolean> moved = new ArrayList<>();
+        List<AppKey> moved = new ArrayList<>();
         for (AppKey app : target.all()) {
-            failures.attempt(app, () -> moved.add(takeHome(app.key())));
+            failures.attempt(app, () -> {
+                if (takeHome(app.key())) {
+                    moved.add(app);
+                }
+            });
         }
         failures.requireNone("not back home:");
-        if (!moved.contains(true)) {
+        if (moved.isEmpty()) {
             terminal.out().println("No app is away from home.");
         }
         return 0;

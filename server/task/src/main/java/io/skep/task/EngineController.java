@@ -268,11 +268,7 @@ final class EngineController implements TaskController {
     private void awaitHealthy(Container found, Cancellation cancellation)
             throws TaskFailure, IOException, InterruptedException {
         ContainerState started = awaitChange(
-                found,
-                cancellation,
-                state -> !ContainerStates.isRunning(state)
-                        || !ContainerStates.isStarting(state)
-                        || lacksHealthCheck(state));
+                found, cancellation, state -> !ContainerStates.isRunning(state) || !ContainerStates.isStarting(state));
         failIfStoppedAtShutdown(started);
         failIfRemovedByUser(found, started);
         // A moment in the running state would release dependents, and let a start-first update stop the old task.

@@ -89,14 +89,21 @@ class DeploymentVerdictTest {
     }
 
     @Test
-    void aMissingHealthCheckProgramFailsAtOnceAndTheApplicationAnswers() throws IOException {
+    void aMissingHealthCheckProgramFailsAfterItsRetriesAndTheApplicationAnswers() throws IOException {
         deploy("check", service("web", 1, "true", "")).expect();
         String keys =
-                "ports: ['8031:80'], healthcheck: {test: 'curl -f localhost || exit 1', interval: 1s, retries: 999}";
+                "ports: ['8031:80'], healthcheck: {test: 'curl -f localhost || exit 1', interval: 1s, retries: 3}";
         assertThat(deploy("check", service("web", 2, "echo -n up >/etc/page", keys))
                         .expectFailure())
                 .contains("program is missing", "curl: not found");
         host.awaitPage("8031/page", "up");
+    }
+
+    @Test
+    void aContainerHasAllRetriesToInstallTheProgramOfItsHealthCheck() throws IOException {
+        String keys = "healthcheck: {test: [CMD-SHELL, /bin/late], interval: 1s, retries: 120}";
+        String install = "sleep 13; echo true >/late; chmod +x /late; mv /late /bin/late";
+        assertThat(deploy("late", service("web", 1, install, keys)).expect()).doesNotContain("program is missing");
     }
 
     private static String service(String name, int version, String start, String keys) {

@@ -155,7 +155,7 @@ final class StackHealth {
                     fatal,
                     name,
                     "did not start: " + error(unchecked.get())
-                            + "; use a program that the image has, or set a start_period if the container installs it",
+                            + "; use a program that the image has, or allow more retries if the container installs it",
                     unchecked.get().getId());
         } else if (withoutPorts.isPresent() && !failed) {
             return new Problem(

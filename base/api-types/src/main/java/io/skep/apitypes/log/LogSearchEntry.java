@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param text the log line, which ends in a newline unless it continues
  * @param warning what is missing
  * @param caughtUp follows the stored lines
+ * @param incomplete with {@code CaughtUp}: whether the lines of a node are missing
  */
 public record LogSearchEntry(
         @Nullable List<String> sources,
@@ -28,14 +29,18 @@ public record LogSearchEntry(
         @OmitEmpty String stream,
         @Nullable String text,
         @OmitEmpty String warning,
-        @OmitEmpty boolean caughtUp) {
-    public static final LogSearchEntry CAUGHT_UP = new LogSearchEntry(null, "", "", "", "", "", "", null, "", true);
+        @OmitEmpty boolean caughtUp,
+        @OmitEmpty boolean incomplete) {
+    public static final LogSearchEntry CAUGHT_UP =
+            new LogSearchEntry(null, "", "", "", "", "", "", null, "", true, false);
+    public static final LogSearchEntry INCOMPLETE =
+            new LogSearchEntry(null, "", "", "", "", "", "", null, "", true, true);
 
     public static LogSearchEntry ofSources(List<String> names) {
-        return new LogSearchEntry(names, "", "", "", "", "", "", null, "", false);
+        return new LogSearchEntry(names, "", "", "", "", "", "", null, "", false, false);
     }
 
     public static LogSearchEntry ofWarning(String warning) {
-        return new LogSearchEntry(null, "", "", "", "", "", "", null, warning, false);
+        return new LogSearchEntry(null, "", "", "", "", "", "", null, warning, false, false);
     }
 }

@@ -85,6 +85,7 @@ public final class LogSearchOptions {
                     printer.print(entry);
                 }
             });
+            reader.requireAllNodes();
         }
     }
 }

@@ -27,6 +27,7 @@ final class LogSearchReader implements AutoCloseable {
     private final CommandContext raw;
     private final LogPrinter printer;
     private final EngineConnection connection;
+    private boolean lacksNode;
 
     LogSearchReader(ApiClient api, CommandContext raw, LogPrinter printer) throws IOException {
         this.api = api;
@@ -52,6 +53,7 @@ final class LogSearchReader implements AutoCloseable {
                 } else if (entry.text() == null) {
                     printer.align(Objects.requireNonNullElse(entry.sources(), List.of()));
                     complete |= entry.caughtUp();
+                    lacksNode |= entry.incomplete();
                 } else {
                     lines.accept(entry, line);
                 }
@@ -65,6 +67,13 @@ final class LogSearchReader implements AutoCloseable {
         }
         if (!complete || (query.follow() && query.until().isEmpty())) {
             throw new IOException(DISCONNECTED);
+        }
+    }
+
+    /** Fails if the lines that were read lack those of a node. */
+    void requireAllNodes() throws IOException {
+        if (lacksNode) {
+            throw new IOException("these logs are incomplete; run the command again when all nodes are up");
         }
     }
 

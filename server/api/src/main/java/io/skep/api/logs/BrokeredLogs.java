@@ -32,6 +32,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +53,10 @@ final class BrokeredLogs implements StoredLines, AutoCloseable {
     private final LogQuery query;
     private final LogFilter filter;
     private final Consumer<String> warnings;
+
+    /** Takes a node whose lines are missing, and the reason. */
+    private final BiConsumer<Node, String> missing;
+
     private final Map<String, BrokeredTask> tasks = new ConcurrentHashMap<>();
 
     // Guarded by this.
@@ -90,7 +95,13 @@ final class BrokeredLogs implements StoredLines, AutoCloseable {
         }
     }
 
-    BrokeredLogs(ClusterAccess cluster, LogAccess access, LogQuery query, Consumer<String> warnings) {
+    BrokeredLogs(
+            ClusterAccess cluster,
+            LogAccess access,
+            LogQuery query,
+            Consumer<String> warnings,
+            BiConsumer<Node, String> missing) {
+        this.missing = missing;
         this.cluster = cluster;
         this.access = access;
         this.query = query;
@@ -167,7 +178,7 @@ final class BrokeredLogs implements StoredLines, AutoCloseable {
 
     private void collect(Node node, List<String> taskIds) throws InterruptedException {
         if (Nodes.isDown(node)) {
-            warnings.accept(access.incomplete(node, "it is down"));
+            missing.accept(node, "it is down");
             return;
         }
         if (query.hasSince() || query.getTextsCount() > 0) {
@@ -193,7 +204,7 @@ final class BrokeredLogs implements StoredLines, AutoCloseable {
                 failure = end.poll(SILENCE_MAX.toMillis(), TimeUnit.MILLISECONDS);
             } while (failure == null && arrivals.get() > before);
             if (failure == null || !failure.isEmpty()) {
-                warnings.accept(access.incomplete(node, "it did not answer"));
+                missing.accept(node, "it did not answer");
             }
         } finally {
             unsubscribe(subscription);

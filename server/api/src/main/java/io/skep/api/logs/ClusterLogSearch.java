@@ -1,6 +1,7 @@
 package io.skep.api.logs;
 
 import io.skep.apitypes.ApiException;
+import io.skep.apitypes.log.LogSearchEntry;
 import io.skep.common.Times;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.proxy.RouteTable;
@@ -51,6 +52,7 @@ final class ClusterLogSearch implements AutoCloseable {
     private final LogAccess access;
     private final LogQuery query;
     private final BrokeredLogs brokered;
+    private volatile boolean lacksNode;
     private final Map<String, NodeLogStream> streams = new ConcurrentHashMap<>();
     private final Map<String, Thread> followers = new HashMap<>();
     private final Set<String> warnings = new ConcurrentSkipListSet<>();
@@ -63,7 +65,7 @@ final class ClusterLogSearch implements AutoCloseable {
         this.access = access;
         this.query = query;
         this.started = cluster.now();
-        this.brokered = new BrokeredLogs(cluster, access, query, warnings::add);
+        this.brokered = new BrokeredLogs(cluster, access, query, warnings::add, this::warn);
     }
 
     private void open() throws InterruptedException {
@@ -91,6 +93,7 @@ final class ClusterLogSearch implements AutoCloseable {
     }
 
     private void warn(Node node, String reason) {
+        lacksNode = true;
         warnings.add(access.incomplete(node, reason));
     }
 
@@ -170,7 +173,7 @@ final class ClusterLogSearch implements AutoCloseable {
         out.sources(remaining.keySet());
         merge(sources, remaining, out);
         writeWarnings(out);
-        out.caughtUp();
+        out.write(lacksNode ? LogSearchEntry.INCOMPLETE : LogSearchEntry.CAUGHT_UP);
         while (query.getFollow() && !(query.hasUntil() && cluster.now().isAfter(Times.of(query.getUntil())))) {
             for (Node node : nodes()) {
                 followers.computeIfAbsent(

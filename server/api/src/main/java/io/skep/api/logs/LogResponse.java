@@ -56,6 +56,7 @@ final class LogResponse {
                 line.stderr() ? "stderr" : "stdout",
                 line.text().toStringUtf8(),
                 "",
+                false,
                 false));
     }
 
@@ -71,11 +72,7 @@ final class LogResponse {
         write(LogSearchEntry.ofWarning(text));
     }
 
-    synchronized void caughtUp() throws IOException {
-        write(LogSearchEntry.CAUGHT_UP);
-    }
-
-    private void write(LogSearchEntry entry) throws IOException {
+    synchronized void write(LogSearchEntry entry) throws IOException {
         out.write(JsonOut.of(entry));
         out.write('\n');
     }

@@ -56,7 +56,8 @@ class KeptLogsTest {
 
                 worker.stop();
                 Shell.Result partial = manager.skep("logs", "shop");
-                assertThat(partial.expect()).contains("one").doesNotContain("two");
+                assertThat(partial.status()).isOne();
+                assertThat(partial.out()).contains("one").doesNotContain("two");
                 assertThat(partial.err()).contains("logs may be missing from node " + worker.name());
                 worker.restart();
                 say(worker, "shop_db", "five");

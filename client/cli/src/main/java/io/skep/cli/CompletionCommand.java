@@ -15,11 +15,11 @@ import picocli.CommandLine.Spec;
 /** {@code skep completion}: prints the shell completion script. */
 @Command(
         name = "completion",
-        description = "Print the completion script for bash or zsh.",
+        description = "Print the completion script for bash, zsh or PowerShell.",
         footer = "source <(skep completion bash)",
         mixinStandardHelpOptions = true)
 final class CompletionCommand implements Runnable {
-    private static final List<String> SHELLS = List.of("bash", "zsh");
+    private static final List<String> SHELLS = List.of("bash", "zsh", "powershell");
 
     /** Wraps picocli's function. The placeholders match the options with a value, and the commands before a service. */
     private static final String SERVICE_NAMES = """
@@ -57,7 +57,7 @@ final class CompletionCommand implements Runnable {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "SHELL", completionCandidates = Shells.class, description = "bash or zsh")
+    @Parameters(paramLabel = "SHELL", completionCandidates = Shells.class, description = "bash, zsh or powershell")
     private String shell = "";
 
     CompletionCommand(CommandContext context) {
@@ -67,7 +67,12 @@ final class CompletionCommand implements Runnable {
     @Override
     public void run() {
         if (!SHELLS.contains(shell)) {
-            throw new ParameterException(spec.commandLine(), "unsupported shell \"" + shell + "\": use bash or zsh");
+            throw new ParameterException(
+                    spec.commandLine(), "unsupported shell \"" + shell + "\": use bash, zsh or powershell");
+        }
+        if (shell.equals("powershell")) {
+            context.out().print(PowerShellCompletion.script(spec.root()));
+            return;
         }
         // One script serves both shells: in zsh it loads bashcompinit.
         context.out().print(AutoComplete.bash(spec.root().name(), spec.root().commandLine()));

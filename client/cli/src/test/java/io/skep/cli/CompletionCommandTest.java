@@ -1,6 +1,7 @@
 package io.skep.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.skep.cli.command.CommandContext;
 import java.io.PrintWriter;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,11 +58,29 @@ class CompletionCommandTest {
     }
 
     @Test
+    @Tag("full")
+    void powerShellCompletesSubcommandsAndOptions(@TempDir Path directory) throws Exception {
+        Path pwsh = Path.of("/var/cache/skep-tests/powershell/bin/pwsh");
+        assumeTrue(Files.exists(pwsh), "PowerShell comes from conda-forge; put micromamba on the PATH");
+        assertThat(Main.run(context, "completion", "powershell")).isZero();
+        Path script = Files.writeString(directory.resolve("skep.ps1"), out + """
+                foreach ($line in 'skep do', 'skep --context home net ro', 'skep certs renew --wi') {
+                    (TabExpansion2 $line $line.Length).CompletionMatches.CompletionText | Sort-Object
+                }
+                """);
+
+        Process shell = new ProcessBuilder(pwsh.toString(), "-NoProfile", "-File", script.toString())
+                .redirectErrorStream(true)
+                .start();
+        assertThat(shell.inputReader().lines()).containsExactly("doctor", "down", "rotate-keys", "--within");
+    }
+
+    @Test
     void rejectsAnUnsupportedShell() {
         assertThat(Main.run(context, "completion", "fish")).isEqualTo(2);
 
         assertThat(out.toString()).isEmpty();
-        assertThat(err.toString()).contains("unsupported shell \"fish\": use bash or zsh");
+        assertThat(err.toString()).contains("unsupported shell \"fish\": use bash, zsh or powershell");
     }
 
     private static List<String> complete(Path script, String line) throws Exception {

@@ -176,9 +176,9 @@ public final class DoctorCommand implements Callable<Integer> {
             findings.addAll(SocketFindings.of(Path.of("/")));
             findings.addAll(FirewallFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
             findings.add(doctor.mtu());
+            findings.addAll(doctor.certificates(terminal.clock().instant()));
+            findings.add(doctor.disk());
         }
-        findings.addAll(doctor.certificates(terminal.clock().instant()));
-        findings.add(doctor.disk());
         findings.add(java(System.getProperty("java.library.path", "")));
         ConditionFindings.addTo(findings, ConditionFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
         return findings;

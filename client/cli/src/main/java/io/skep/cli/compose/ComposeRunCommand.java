@@ -61,7 +61,7 @@ final class ComposeRunCommand extends ComposeVerb {
     @Option(
             names = "--name",
             paramLabel = "NAME",
-            description = "Name of the container, for DNS and for skep exec, logs and stop")
+            description = "Name of the container, for DNS, the docker CLI, and skep exec, logs and stop")
     private String containerName = "";
 
     @Option(names = "--no-deps", description = "Do not start the services that it depends on")

@@ -3,6 +3,7 @@ package io.skep.api.remote;
 import io.skep.api.engine.ContainerList;
 import io.skep.apitypes.ApiException;
 import io.skep.common.container.ComposeNames;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.data.mount.UserStopPolicies;
 import io.skep.engine.Engine;
 import io.skep.operations.ObjectLookup;
@@ -53,6 +54,15 @@ final class ComposeReferences {
                 .filter(record -> record.getConfig().containsLabels("com.docker.swarm.task.id"))
                 .map(record -> Map.entry(record.getName(), record.getConfig().getLabelsMap()));
         String found = match(local, name);
+        if (found == null && any) {
+            found = state.tasks().values().stream()
+                    .filter(task -> task.hasOneOff()
+                            && task.getStatus().getState() == TaskState.RUNNING
+                            && name.equals(task.getAnnotations().getLabelsMap().get(SkepLabel.CONTAINER_NAME.key())))
+                    .map(task -> ObjectLookup.taskName(state, task))
+                    .findFirst()
+                    .orElse(null);
+        }
         return found != null
                 ? found
                 : match(

@@ -225,6 +225,7 @@ class ComposeRunTest {
         for (String address : List.of(worker.address() + ":8081", "127.0.0.1:8082")) {
             Await.untilPrints(() -> worker.exec("curl", "-fsS", "--noproxy", "*", address + "/all"), "row");
         }
+        assertThat(manager.docker("exec", "side", "cat", "/rows/all").expect()).contains("row");
         assertThat(manager.docker("exec", "shop_web.1", "wget", "-qO-", "side/all")
                         .expect())
                 .isEqualTo("row");

@@ -23,6 +23,7 @@ import io.skep.operations.usage.AvailabilityHistory;
 import io.skep.operations.usage.AvailabilityRunner;
 import io.skep.operations.usage.AvailabilitySpans;
 import io.skep.operations.usage.AvailabilitySummary;
+import io.skep.operations.usage.MovedProjects;
 import io.skep.operations.usage.StateSpans;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
@@ -82,10 +83,11 @@ public final class AvailabilityEndpoints {
         ClusterState state = cluster.lastKnownState();
         boolean observes = AvailabilityRunner.observes(cluster);
         List<String> warnings = new ArrayList<>();
-        Map<AvailabilitySubject, AvailabilityLog.App> recorded = recorded(cluster, state, observes, warnings);
+        Map<AvailabilitySubject, AvailabilityLog.App> byPlace = recorded(cluster, state, observes, warnings);
         Instant now = cluster.now();
         long end = now.getEpochSecond();
         Map<AvailabilitySubject, ObservedApp> existing = ObservedApp.all(state, now);
+        Map<AvailabilitySubject, AvailabilityLog.App> recorded = MovedProjects.follow(byPlace, existing.keySet());
         if (existing.size() > AvailabilityHistory.APPS_MAX) {
             warnings.add("only " + AvailabilityHistory.APPS_MAX + " apps have a history");
         }

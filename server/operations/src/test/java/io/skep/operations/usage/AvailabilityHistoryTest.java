@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -87,6 +88,32 @@ final class AvailabilityHistoryTest {
         history.log().getApps(0).getStatesList().forEach(timeline::fill);
         return AvailabilitySummary.of(SHOP, AppSummary.Health.UNOBSERVED, timeline, now - 10, true)
                 .history();
+    }
+
+    @Test
+    void aProjectTakesItsHistoryToAnotherNodeButNotFromANamesake() {
+        AvailabilitySubject onOak =
+                SHOP.toBuilder().setKind("project").setName("oak/shop").build();
+        AvailabilitySubject onElm = onOak.toBuilder().setName("elm/shop").build();
+        Map<AvailabilitySubject, AvailabilityLog.App> recorded = Map.of(
+                onOak,
+                AvailabilityLog.App.newBuilder()
+                        .addStates(AvailabilitySpans.during(span(State.DOWN), 10, 20))
+                        .addStates(AvailabilitySpans.during(span(State.REMOVED), 20, 40))
+                        .build(),
+                onElm,
+                AvailabilityLog.App.newBuilder()
+                        .addStates(AvailabilitySpans.during(span(State.UP), 20, 40))
+                        .build());
+
+        assertThat(MovedProjects.follow(recorded, Set.of(onOak, onElm))).isEqualTo(recorded);
+        assertThat(MovedProjects.follow(recorded, Set.of(onElm)))
+                .hasSize(1)
+                .hasEntrySatisfying(
+                        onElm,
+                        app -> assertThat(app.getStatesList())
+                                .map(AvailabilitySpan::getState)
+                                .containsExactly(State.DOWN, State.UP));
     }
 
     @Test

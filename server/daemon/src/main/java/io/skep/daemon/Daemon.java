@@ -388,7 +388,7 @@ final class Daemon {
                     "project updates",
                     new ProjectUpdates(
                             engine, projects, tasks.volumeJobs().moments().pauses()));
-            watch.start(tasks.projects().setUpdates(watch::report));
+            watch.start(tasks.projects().setUpdates(watch::report, watch::withRemains));
             updates = watch;
             projects.resume();
         }

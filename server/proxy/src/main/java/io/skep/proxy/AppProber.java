@@ -27,6 +27,9 @@ final class AppProber {
     private static final int RARE_PERIOD_IN_MESH = 300;
     private static final int RARE_PERIOD = 60;
 
+    /** An automatic probe that has not passed by then becomes rare, because its page may not exist. */
+    private static final int TRIAL_SECONDS = 120;
+
     /** Good responses to clients replace probes only for so long, because the proxy judges them by their status. */
     private static final int SKIPPED_SECONDS_MAX = 60;
 
@@ -47,6 +50,7 @@ final class AppProber {
     private boolean clientsKeepFailing;
     private String task = "";
     private long calmSince = -1;
+    private long taskSince;
 
     // Probes write these.
     private volatile boolean triggered;
@@ -111,6 +115,7 @@ final class AppProber {
         backoff.setOldestTask(oldest);
         if (!oldest.equals(task)) {
             task = oldest;
+            taskSince = now;
             calmSince = now;
             runners.values().forEach(ProbeRunner::hurry);
         }
@@ -120,6 +125,12 @@ final class AppProber {
         boolean calm = target.isStartPage() && now - calmSince >= CALM_SECONDS;
         boolean rests = calm && !target.probe().getRare() && now - requestedAt < CALM_PERIOD;
         boolean rare = calm && target.probe().getRare();
+        if (target.probe().getAutomatic()
+                && !backoff.hasPassed()
+                && now - taskSince >= TRIAL_SECONDS
+                && now - requestedAt < RARE_PERIOD_IN_MESH) {
+            return;
+        }
         runners.keySet()
                 .removeIf(id -> vias.stream().noneMatch(via -> via.nodeId().equals(id)));
         for (Via via : vias) {
@@ -184,6 +195,9 @@ final class AppProber {
     }
 
     private Doubt doubt(ProbeResult result) {
+        if (target.probe().getAutomatic() && !backoff.hasPassed()) {
+            return Doubt.NEVER_PASSED;
+        }
         if (clientsConfirm) {
             return Doubt.NONE;
         }

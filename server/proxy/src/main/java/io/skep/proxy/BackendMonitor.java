@@ -155,8 +155,13 @@ final class BackendMonitor implements AutoCloseable {
         }
         ports.keySet().retainAll(new HashSet<>(current.getPortsList()));
         for (DeclaredPort port : current.getPortsList()) {
-            ProbeTransport direct = (method, _) -> ProbeConnection.send(
-                    method, port.getAddress(), port.getPort(), port.getProbe().getPath());
+            ProbeTransport direct = port.getHost().isEmpty()
+                    ? (method, _) -> ProbeConnection.send(
+                            method,
+                            port.getAddress(),
+                            port.getPort(),
+                            port.getProbe().getPath())
+                    : new OwnProxyTransport(port);
             ports.computeIfAbsent(port, _ -> new AppProber(ProbeTarget.of(port), history))
                     .step(
                             now,

@@ -113,25 +113,30 @@ final class ProbeConnection implements AutoCloseable {
 
     private static ProbeResult request(ProbeMethod method, String address, int port, String path) {
         try (ProbeConnection connection = new ProbeConnection(connect(address, port))) {
-            String host = (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
             try {
-                Head head = connection.exchange(
-                        method,
-                        host,
-                        path,
-                        "User-Agent: Skep-Probe\r\nAccept: */*\r\nConnection: close",
-                        RESPONSE_TIMEOUT);
-                ProbeResult result = ProbeResult.of(head.status());
-                if (!connection.drain(head)) {
-                    return result.withFault(Kind.TRUNCATED);
-                }
-                return head.redirectsTo(host, path) ? result.withFault(Kind.REDIRECT_LOOP) : result;
+                String host = (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
+                return connection.judge(connection.request(method, host, path), host, path);
             } catch (IOException e) {
                 return ProbeResult.notAnswered(e);
             }
         } catch (IOException e) {
             return ProbeResult.notConnected(e);
         }
+    }
+
+    /** Sends the only request of this connection. */
+    Head request(ProbeMethod method, String host, String path) throws IOException {
+        return exchange(
+                method, host, path, "User-Agent: Skep-Probe\r\nAccept: */*\r\nConnection: close", RESPONSE_TIMEOUT);
+    }
+
+    /** Reads the rest of the response to a {@link #request}. */
+    ProbeResult judge(Head head, String host, String path) {
+        ProbeResult result = ProbeResult.of(head.status());
+        if (!drain(head)) {
+            return result.withFault(Kind.TRUNCATED);
+        }
+        return head.redirectsTo(host, path) ? result.withFault(Kind.REDIRECT_LOOP) : result;
     }
 
     Head exchange(ProbeMethod method, String host, String path, String headers, Duration timeout) throws IOException {

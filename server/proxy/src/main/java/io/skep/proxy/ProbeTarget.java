@@ -31,10 +31,14 @@ record ProbeTarget(String place, BackendFailure subject, RouteProbe probe, boole
 
     static ProbeTarget of(DeclaredPort port) {
         return new ProbeTarget(
-                "port " + port.getNodeId() + " " + port.getAddress() + ":" + port.getPort(),
+                "port " + port.getNodeId() + " " + port.getAddress() + ":" + port.getPort() + port.getHost(),
                 BackendFailure.newBuilder()
                         .setSource(Source.PORT)
                         .setServiceId(port.getServiceId())
+                        .setRoute(
+                                port.getHost().isEmpty()
+                                        ? ""
+                                        : port.getHost() + port.getProbe().getPath())
                         .setPort(port.getTargetPort())
                         .build(),
                 port.getProbe(),

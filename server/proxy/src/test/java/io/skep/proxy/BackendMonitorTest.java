@@ -103,6 +103,33 @@ class BackendMonitorTest {
     }
 
     @Test
+    void aPageBehindAnotherProxyCountsOnceItHasPassed() throws Exception {
+        ProbePlan.Builder plan = lab.plan.toBuilder();
+        plan.addPortsBuilder()
+                .setServiceId("page")
+                .setAddress("127.0.0.1")
+                .setPort(lab.application.getLocalPort())
+                .setHost("wiki.test")
+                .getProbeBuilder()
+                .setPath("/")
+                .setAutomatic(true);
+        lab.plan = plan.build();
+        lab.responses.put("/", redirect("https://wiki.test/"));
+        assertThat(lab.after(35)).containsExactly("page PORT TLS NEVER_PASSED");
+        assertThat(lab.requests.getFirst()).contains("Host: wiki.test");
+        var _ = lab.after(90);
+        lab.requests.clear();
+        assertThat(lab.after(600)).hasSize(1);
+        assertThat(lab.requests).hasSize(2);
+
+        lab.responses.put("/", OK);
+        assertThat(lab.after(305)).isEmpty();
+
+        lab.responses.put("/", response("404 Not Found", "no such router"));
+        assertThat(lab.after(55)).containsExactly("page PORT ERROR_STATUS NONE");
+    }
+
+    @Test
     void findsAnEndlessRedirectAndAResponseThatEndsEarly() throws Exception {
         String cut = "HTTP/1.1 200 OK\r\nContent-Length: 5000\r\n\r\nonly nineteen bytes";
         lab.route("cut", cut);

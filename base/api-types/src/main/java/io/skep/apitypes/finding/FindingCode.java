@@ -194,9 +194,9 @@ public enum FindingCode {
     PROJECT_CRASH_LOOP(Category.SERVICE),
     /** A container of a project fails its health check. */
     PROJECT_UNHEALTHY(Category.SERVICE),
-    /** A container of a project has failed, and no restart policy starts it again. */
+    /** A container of a project has failed, stays paused or has not returned after a boot, and nothing starts it. */
     PROJECT_CONTAINER_FAILED(Category.SERVICE),
-    /** A service of a project runs, but fails the probes of its HTTPS names. */
+    /** A service of a project runs, but fails the probes of its names or ports. */
     PROJECT_UNREACHABLE(Category.SERVICE),
     /** A project was updated without a restore point, or with one that lacks a database. */
     PROJECT_NO_RESTORE_POINT(Category.DATA),

@@ -27,6 +27,9 @@ public record ProjectMember(String project, String service, int number, boolean 
     /** Of the containers outside any project, a node reports this many with their published ports. */
     public static final int PLAIN_CONTAINERS_MAX = 64;
 
+    /** Of the projects without containers, a node names this many. */
+    public static final int DOWN_PROJECTS_MAX = 200;
+
     private static final String TASK = "com.docker.swarm.task.id";
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9_.][a-zA-Z0-9_.-]{0,199}");
     private static final Pattern DIGITS = Pattern.compile("[0-9]{1,6}");

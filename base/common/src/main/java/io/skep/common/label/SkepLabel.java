@@ -561,8 +561,8 @@ public enum SkepLabel {
             List.of(SERVICE),
             USER,
             OPERATOR,
-            "`off`, or `/PATH`, `PORT`, `PORT/PATH` and `rare`, separated by commas",
-            "the path that Skep [requests](../operations/monitoring.md#probes) to see whether the service responds; a published port that it names is probed too"),
+            "`off`, or `/PATH`, `PORT`, `PORT/PATH`, `rare` and `auto`, separated by commas",
+            "the path that Skep [requests](../operations/monitoring.md#probes) to see whether the service responds; a port that it names is probed too"),
     PROXY_HOST(
             "io.skep.proxy.host",
             List.of(SERVICE),

@@ -1,9 +1,9 @@
 package io.skep.provision.adopt;
 
+import io.skep.common.container.LabeledRoute;
 import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import io.skep.provision.plan.AddressPlanner;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,7 +20,6 @@ final class AppPorts {
     private static final Set<Integer> HTTPS = Set.of(443, 8443, 9443);
     private static final int PORTS_PER_CONTAINER_MAX = 16;
     private static final int EPHEMERAL_PORT_MIN = 32768;
-    private static final Pattern TRAEFIK_HOST = Pattern.compile("(?<!!)Host(?:\\(([^)]*)\\)|:([^;]*))");
     private static final Pattern LISTENER = Pattern.compile("(\\w+) \\[?([^\\]%]*)]?:(\\d+)");
 
     private final DockerSnapshot docker;
@@ -89,33 +88,13 @@ final class AppPorts {
         if (!protocol.equals("tcp")
                 && (binding.port() == 80
                         || binding.port() == 443
-                        || container.text("Config", "Image").matches(".*(traefik|caddy|nginx-proxy).*"))) {
+                        || Stream.of(LabeledRoute.Proxy.values())
+                                .anyMatch(proxy -> proxy.isIn(container.text("Config", "Image"))))) {
             for (JsonView app : AppCheck.steadyContainers(docker)) {
-                hostNames(app)
-                        .forEach(name -> probes.add(
-                                new AppProbe(DockerSnapshot.name(app), protocol, address, binding.port(), name, "")));
+                LabeledRoute.of(app.texts("Config", "Labels"), app.strings("Config", "Env"))
+                        .forEach(route -> probes.add(new AppProbe(
+                                DockerSnapshot.name(app), protocol, address, binding.port(), route.host(), "")));
             }
         }
-    }
-
-    /** Returns the names that Traefik, caddy-docker-proxy or nginx-proxy route to a container. */
-    private static Stream<String> hostNames(JsonView container) {
-        List<String> lists = new ArrayList<>();
-        container.texts("Config", "Labels").forEach((key, value) -> {
-            if (key.matches("traefik\\..*\\.rule")) {
-                TRAEFIK_HOST
-                        .matcher(value)
-                        .results()
-                        .forEach(rule -> lists.add(rule.group(rule.group(1) == null ? 2 : 1)));
-            } else if (key.matches("caddy(_\\d+)?")) {
-                lists.add(value.replaceAll("https?://|:\\d+", ""));
-            }
-        });
-        container.strings("Config", "Env").stream()
-                .filter(variable -> variable.startsWith("VIRTUAL_HOST="))
-                .forEach(variable -> lists.add(variable.substring(variable.indexOf('=') + 1)));
-        return lists.stream()
-                .flatMap(list -> Stream.of(list.split("[`\",\\s]+")))
-                .filter(name -> name.matches("\\w[\\w.-]*"));
     }
 }

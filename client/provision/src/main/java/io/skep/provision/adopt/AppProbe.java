@@ -68,6 +68,11 @@ record AppProbe(String container, String protocol, String address, int port, Str
         return response.matches("\\d{3}") ? Integer.parseInt(response) : 0;
     }
 
+    /** Returns whether the port itself has responded to plain HTTP without an error. */
+    boolean servesHttp() {
+        return protocol.equals("http") && !isRouted() && status() != 0 && status() < 500 && status() != 400;
+    }
+
     /** Returns whether the request goes to a proxy, with an app's host name. */
     boolean isRouted() {
         return !name.equals(AddressPlanner.withPort(address, port));

@@ -177,6 +177,7 @@ public final class ComposeHostsAdoption {
                     .await(timeout);
             ClosedPortCheck.requireClosed(host.shell(), host.journal().closedPorts());
             progress.status(host.name(), "all apps respond as before");
+            keepProbing(host);
         } catch (IOException | RuntimeException e) {
             // Even a bug must not leave the apps down.
             progress.note("error: " + host.name() + ": " + (e instanceof IOException ? e.getMessage() : e.toString()));
@@ -196,6 +197,20 @@ public final class ComposeHostsAdoption {
                     "warning: " + host.name() + " stays with Skep; skep status explains what is wrong with its apps");
         }
         accept(host);
+    }
+
+    /** A failure is no reason to return to Docker. */
+    private void keepProbing(ComposeHost host) {
+        try {
+            ApiClient engine = host.skep().api();
+            KeptProjects.keepProbing(
+                    admission.enter(engine, host.journal().ticket()),
+                    SwarmFacts.read(engine).nodeId(),
+                    host.journal().ports());
+        } catch (IOException e) {
+            progress.note("warning: not all ports of " + host.name() + " are checked from now on: " + e.getMessage()
+                    + "; add them with skep app probe");
+        }
     }
 
     private void prepareAndSwitch(ComposeHost host, ClusterPlan cluster) throws IOException {
@@ -255,6 +270,9 @@ public final class ComposeHostsAdoption {
             progress.note(host.name() + " is adopted.");
         }
         progress.note("See the apps with skep app ls. To return to Docker at any time, run skep cluster leave.");
+        progress.note("Next, back them up, and choose where Skep reports their faults. Use skep dashboard, or:");
+        progress.note("  skep backup configure --repository LOCATION");
+        progress.note("  skep notify add phone ntfy https://ntfy.sh/RANDOM-TOPIC");
     }
 
     private void rollBack(ComposeHost host) throws IOException {

@@ -1,5 +1,7 @@
 package io.skep.provision.adopt;
 
+import io.skep.apitypes.app.AppRoutes;
+import io.skep.apitypes.app.ProjectSummary;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeptProjects {
     private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
+    private static final int PROBED_PORTS_MAX = 4;
 
     private KeptProjects() {}
 
@@ -120,6 +123,29 @@ final class KeptProjects {
             manager.post(path + "/update?version=" + node.number("Version", "Index"), spec);
             return "";
         });
+    }
+
+    /**
+     * Has the ports probed that responded to HTTP under Docker. A service's own label for probes comes first.
+     *
+     * @param responding the requests that have just got the same responses under Skep
+     */
+    static void keepProbing(ApiClient manager, String nodeId, List<AppProbe> responding) throws IOException {
+        for (ProjectSummary project : manager.call(AppRoutes.PROJECTS.at())) {
+            for (ProjectSummary.Member container : project.containers()) {
+                List<String> ports = responding.stream()
+                        .filter(probe -> probe.container().equals(container.name()) && probe.servesHttp())
+                        .map(probe -> Integer.toString(probe.port()))
+                        .distinct()
+                        .limit(PROBED_PORTS_MAX)
+                        .toList();
+                if (project.nodeId().equals(nodeId) && !ports.isEmpty()) {
+                    manager.call(AppRoutes.SET_PROBE
+                            .at(nodeId, project.name(), container.service())
+                            .withQuery(new ProjectSummary.ProbeSetting(String.join(",", ports) + ",auto")));
+                }
+            }
+        }
     }
 
     /** Returns the container among {@code running} that replaces one of Docker's, or an empty view. */

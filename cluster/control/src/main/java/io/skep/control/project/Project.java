@@ -1,5 +1,6 @@
 package io.skep.control.project;
 
+import io.skep.common.container.LabeledRoute;
 import io.skep.common.container.ProjectMember;
 import io.skep.common.network.Subnet;
 import io.skep.control.model.NodeCapabilities;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A project, as its node has last reported it. Its name is unique only on that node. */
 public record Project(Node node, ReportedProject report) {
@@ -84,6 +86,10 @@ public record Project(Node node, ReportedProject report) {
                         .filter(each -> !isOversized && ProjectMember.isName(each.getName()) && hasValidPorts(each))
                         .limit(ProjectMember.PLAIN_CONTAINERS_MAX)
                         .toList())
+                .addAllDown(sent.getDownList().stream()
+                        .filter(ProjectMember::isName)
+                        .limit(ProjectMember.DOWN_PROJECTS_MAX)
+                        .toList())
                 .setOmitted(sent.getOmitted() + sent.getProjectsCount() - valid.size())
                 .build());
     }
@@ -99,8 +105,14 @@ public record Project(Node node, ReportedProject report) {
     }
 
     private static boolean hasValidPorts(ProjectContainer container) {
-        return container.getPortsList().stream()
-                .allMatch(port -> port.getAddress().isEmpty() || isAddress(port.getAddress()));
+        return Stream.of(
+                                container.getPortsList().stream().map(ProjectContainer.Port::getAddress),
+                                container.getPagesList().stream().map(ProjectContainer.Page::getAddress),
+                                Stream.of(container.getAddress()))
+                        .flatMap(addresses -> addresses)
+                        .allMatch(address -> address.isEmpty() || isAddress(address))
+                && container.getPagesList().stream()
+                        .allMatch(page -> LabeledRoute.isValid(page.getHost(), page.getPath()));
     }
 
     private static boolean isAddress(String text) {

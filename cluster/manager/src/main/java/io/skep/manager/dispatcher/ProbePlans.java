@@ -75,7 +75,8 @@ final class ProbePlans {
         return node.getProjectNames().getProbesCount() > 0
                 || Project.of(node).stream()
                         .flatMap(project -> project.containers().stream())
-                        .anyMatch(container -> container.containsLabels(SkepLabel.PROBE.key()));
+                        .anyMatch(container ->
+                                container.containsLabels(SkepLabel.PROBE.key()) || container.getPagesCount() > 0);
     }
 
     /** Returns null if the node has nothing to probe. */
@@ -91,7 +92,7 @@ final class ProbePlans {
                     .filter(ProbePlans::mayHaveLabeledProjects)
                     .flatMap(node -> Project.of(node).stream())
                     .flatMap(project -> ProjectService.of(project).stream())
-                    .filter(service -> !service.probe().isEmpty() && Project.isUp(service.container()))
+                    .filter(service -> service.hasDirectProbes() && Project.isUp(service.container()))
                     .toList();
         }
         if (labeled.isEmpty()

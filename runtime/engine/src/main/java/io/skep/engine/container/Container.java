@@ -323,6 +323,7 @@ public final class Container implements CommitSource {
                     stored.setUnsaved(record().toBuilder()
                             .setState(record().getState().toBuilder()
                                     .setStoppedByUser(false)
+                                    .setSupposedToRun(true)
                                     .setRestartCount(0))
                             .build());
                     boolean restarting = stored.status() == ContainerStatus.RESTARTING;

@@ -614,6 +614,16 @@ public final class ProjectUpdates implements UpdateWatch, AutoCloseable {
         return report.build();
     }
 
+    /** Returns the projects that have run here, and have a restore point or unused volumes. */
+    public List<String> withRemains() {
+        Set<String> withVolumes = new RenamedProjects(engine, store).leftBehind();
+        return store.all().entrySet().stream()
+                .filter(project -> withVolumes.contains(project.getKey())
+                        || project.getValue().getUpdatesList().stream().anyMatch(Update::hasPoint))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     private static String shortfall(Update update) {
         if (!update.hasPoint()) {
             return "no restore point, because " + update.getNoPoint();

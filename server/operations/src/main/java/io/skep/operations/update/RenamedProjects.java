@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -42,11 +43,15 @@ record RenamedProjects(Engine engine, VersionStore store) {
 
     /** Returns whether a project has volumes, and no container that uses them. */
     boolean isLeftBehind(String project) {
-        return !project.isEmpty()
-                && engine.volumes().all().stream()
-                        .anyMatch(volume -> volume.getLabelsOrDefault(ProjectMember.PROJECT, "")
-                                        .equals(project)
-                                && !Volumes.isOldData(volume)
-                                && !engine.volumes().isUsed(volume.getName()));
+        return !project.isEmpty() && leftBehind().contains(project);
+    }
+
+    Set<String> leftBehind() {
+        return engine.volumes().all().stream()
+                .filter(volume -> volume.containsLabels(ProjectMember.PROJECT)
+                        && !Volumes.isOldData(volume)
+                        && !engine.volumes().isUsed(volume.getName()))
+                .map(volume -> volume.getLabelsOrThrow(ProjectMember.PROJECT))
+                .collect(Collectors.toSet());
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Recognizes crash loops by the last runs of each container. Thread-safe. */
+/** Recognizes crash loops by the last runs of each container, and times its pauses. Thread-safe. */
 final class CrashHistory {
     static final int CRASHES = 3;
     private static final Duration WINDOW = Duration.ofMinutes(10);
@@ -21,6 +21,7 @@ final class CrashHistory {
     private final Map<String, Instant> starts = new HashMap<>();
     private final Map<String, List<Crash>> crashes = new HashMap<>();
     private final Map<String, Instant> loops = new HashMap<>();
+    private final Map<String, Instant> pauses = new HashMap<>();
 
     private record Crash(Instant time, Duration run, String cause) {}
 
@@ -32,6 +33,9 @@ final class CrashHistory {
     record CrashLoop(Instant since, String cause, Duration stable) {}
 
     synchronized void onEvent(EngineEvent event) {
+        if (List.of("unpause", "die", "destroy").contains(event.action())) {
+            pauses.remove(event.id());
+        }
         switch (event.action()) {
             case "start" -> starts.put(event.id(), event.time());
             case "die" -> onExit(event.id(), event.time(), event.attributes().getOrDefault("exitCode", "0"));
@@ -41,6 +45,11 @@ final class CrashHistory {
             }
             default -> {}
         }
+    }
+
+    /** Returns when a paused container was first seen in this pause. */
+    synchronized Instant pausedSince(String id, Instant now) {
+        return pauses.computeIfAbsent(id, _ -> now);
     }
 
     private void onExit(String id, Instant now, String code) {

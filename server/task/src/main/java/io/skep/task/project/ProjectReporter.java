@@ -66,6 +66,7 @@ public final class ProjectReporter implements AutoCloseable {
     private volatile Runnable listener = () -> {};
     private volatile String nodeId = "";
     private volatile Function<String, ReportedUpdates> updates = _ -> ReportedUpdates.getDefaultInstance();
+    private volatile Supplier<List<String>> down = List::of;
     private volatile @Nullable ReportedProjects report;
     private volatile List<String> running = List.of();
 
@@ -98,9 +99,14 @@ public final class ProjectReporter implements AutoCloseable {
         }
     }
 
-    /** Sets the source of the projects' updates, and returns what to call when those have changed. */
-    public Runnable setUpdates(Function<String, ReportedUpdates> byProject) {
+    /**
+     * Sets the sources of the projects' updates, and returns what to call when those have changed.
+     *
+     * @param remains returns the projects that have a restore point or unused volumes
+     */
+    public Runnable setUpdates(Function<String, ReportedUpdates> byProject, Supplier<List<String>> remains) {
         updates = byProject;
+        down = remains;
         return changes::release;
     }
 
@@ -154,7 +160,7 @@ public final class ProjectReporter implements AutoCloseable {
         networks.get().all().forEach(network -> drivers.put(network.getName(), network.getDriver()));
         Instant now = clock.instant();
         ProjectScan scan = new ProjectScan(all, drivers, crashes, record -> labels(all, record), updates, now);
-        ReportedProjects found = scan.run(nodeId);
+        ReportedProjects found = scan.run(nodeId, down.get());
         labelsById.keySet().retainAll(all.all().stream().map(Container::id).collect(Collectors.toSet()));
         networks.get().cluster().setStandaloneAddresses(scan.addresses());
         // The containers of a host that shuts down have not been stopped by their owner.

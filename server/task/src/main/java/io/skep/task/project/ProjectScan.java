@@ -18,13 +18,16 @@ import io.skep.wire.ReportedProject;
 import io.skep.wire.ReportedProjects;
 import io.skep.wire.ReportedUpdates;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -34,10 +37,14 @@ final class ProjectScan {
     private static final int MOUNTS_MAX = 32;
     private static final int FILES_MAX = 16;
 
+    /** An owner's backup script may pause a container for a few minutes. */
+    private static final Duration PAUSE_MAX = Duration.ofMinutes(10);
+
     private final ReportedProjects.Builder report = ReportedProjects.newBuilder();
     private final Map<String, InetAddress> addresses = new HashMap<>();
     private final Containers containers;
     private final Map<String, String> drivers;
+    private final OwnProxies proxies;
     private final CrashHistory crashes;
     private final Function<ContainerRecord, Map<String, String>> labels;
     private final Function<String, ReportedUpdates> updates;
@@ -55,6 +62,7 @@ final class ProjectScan {
         this.updates = updates;
         this.containers = containers;
         this.drivers = drivers;
+        this.proxies = new OwnProxies(containers, drivers);
         this.crashes = crashes;
         this.labels = labels;
         this.now = now;
@@ -65,15 +73,18 @@ final class ProjectScan {
         return addresses;
     }
 
-    /** Returns when a crash loop ends, unless another event comes first. */
+    /** Returns when a crash loop ends or a pause becomes too long, unless another event comes first. */
     Instant validUntil() {
         return validUntil;
     }
 
-    ReportedProjects run(String nodeId) {
+    /** @param withRemains the projects that count as down if they have no container */
+    ReportedProjects run(String nodeId, List<String> withRemains) {
         int bytes = 0;
         Set<String> members = new HashSet<>();
+        Set<String> down = new TreeSet<>(withRemains);
         for (LocalProject project : LocalProject.all(containers)) {
+            down.remove(project.name());
             project.members().forEach(member -> members.add(member.record().getId()));
             ReportedProject described = describe(nodeId, project);
             if (bytes + described.getSerializedSize() > ProjectMember.REPORT_BYTES_MAX) {
@@ -93,6 +104,7 @@ final class ProjectScan {
                 .sorted(Comparator.comparing(ProjectContainer::getName))
                 .limit(ProjectMember.PLAIN_CONTAINERS_MAX)
                 .forEach(report::addPlain);
+        down.stream().limit(ProjectMember.DOWN_PROJECTS_MAX).forEach(report::addDown);
         return report.build();
     }
 
@@ -130,6 +142,7 @@ final class ProjectScan {
                     .setImage(record.getConfig().getImage())
                     .setImageId(record.getImageId())
                     .setHealthChecked(record.getState().hasHealth())
+                    .addAllPages(proxies.pagesOf(record))
                     .putAllLabels(labels.apply(record));
             record.getMountsList().stream()
                     .limit(MOUNTS_MAX)
@@ -142,6 +155,13 @@ final class ProjectScan {
             ContainerNetworking networking = new ContainerNetworking(record, containers, drivers);
             networking.describe(summary);
             if (record.getState().getPid() != 0) {
+                summary.setAddress(
+                        summary.getLanNetwork().equals("host")
+                                ? "127.0.0.1"
+                                : networking
+                                        .address()
+                                        .map(InetAddress::getHostAddress)
+                                        .orElse(""));
                 networking
                         .address()
                         .ifPresent(address -> addresses.putIfAbsent(
@@ -178,7 +198,11 @@ final class ProjectScan {
                     : state.getError();
             summary.setCause(cause.substring(0, Math.min(cause.length(), TEXT_LENGTH_MAX)));
         } else if (summary.getState() == State.STOPPED && state.getStoppedAtShutdown()) {
-            summary.setCause("its host was shut down, and it has no restart policy");
+            summary.setCause("its host was shut down, and it has no restart policy")
+                    .setNeglected(!state.getStoppedByUser());
+        } else if (summary.getState() == State.PAUSED) {
+            Instant since = crashes.pausedSince(record.getId(), now);
+            summary.setSince(Times.of(since)).setNeglected(!isAhead(since.plus(PAUSE_MAX)));
         }
     }
 
@@ -186,7 +210,11 @@ final class ProjectScan {
         if (state.getStatus() != ContainerStatus.RUNNING) {
             return state.getStatus() == ContainerStatus.RESTARTING;
         }
-        Instant end = Times.of(state.getStartedAt()).plus(loop.stable());
+        return isAhead(Times.of(state.getStartedAt()).plus(loop.stable()));
+    }
+
+    /** Returns whether a moment at which the report changes is still to come. */
+    private boolean isAhead(Instant end) {
         if (end.isAfter(now) && end.isBefore(validUntil)) {
             validUntil = end;
         }
@@ -209,6 +237,9 @@ final class ProjectScan {
             case EXITED -> {
                 if (state.getStoppedByUser() || state.getStoppedAtShutdown()) {
                     yield State.STOPPED;
+                } else if (state.getSupposedToRun()) {
+                    // Its exit code is still that of the stop before this start.
+                    yield State.STARTING;
                 }
                 yield state.getExitCode() == 0 && state.getError().isEmpty() ? State.COMPLETED : State.FAILED;
             }

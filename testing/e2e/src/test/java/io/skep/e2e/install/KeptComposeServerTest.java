@@ -47,6 +47,11 @@ final class KeptComposeServerTest {
             server.assertOnSkep();
             Await.untilPrints(
                     () -> server.host.followAsUser("skep app ls", _ -> false), "photos", "torrent", "counter");
+            Await.untilMatches(
+                    "the port that responded under Docker is probed",
+                    Shell.COMMAND_TIMEOUT,
+                    () -> server.host.followAsUser("skep app ls", _ -> false).out(),
+                    table -> table.lines().anyMatch(row -> row.matches("photos .* answering.*")));
             results.put("after the swap", differences(server, RUN, expected));
 
             server.host.reboot();

@@ -6,30 +6,35 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
 import io.skep.store.ClusterState;
 import io.skep.wire.PortConfig;
+import io.skep.wire.RouteProbe;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The label {@code io.skep.probe}: {@code off}, or a list of {@code /PATH}, {@code PORT}, {@code PORT/PATH} and
- * {@code rare}.
+ * The label {@code io.skep.probe}: {@code off}, or a list of {@code /PATH}, {@code PORT}, {@code PORT/PATH},
+ * {@code rare} and {@code auto}.
  *
  * @param rare whether an idle start page is requested rarely
+ * @param automatic whether its probes count only after they have passed once
  * @param paths by port, where {@link #MAIN} stands for an entry without one. Empty for the default path
  */
-public record ProbeLabel(boolean off, boolean rare, Map<Integer, String> paths) {
+public record ProbeLabel(boolean off, boolean rare, boolean automatic, Map<Integer, String> paths) {
     static final int MAIN = 0;
     static final String OFF = "off";
 
     private static final String RARE = "rare";
-    private static final ProbeLabel DEFAULT = new ProbeLabel(false, false, Map.of());
+    private static final String AUTO = "auto";
+    private static final ProbeLabel DEFAULT = new ProbeLabel(false, false, false, Map.of());
     private static final Pattern ENTRY = Pattern.compile("([1-9][0-9]{0,4})?(/.*)?");
     private static final int ENTRIES_MAX = 16;
 
@@ -54,14 +59,20 @@ public record ProbeLabel(boolean off, boolean rare, Map<Integer, String> paths) 
      */
     public static Map<Integer, String> pathsByTarget(String value, Map<Integer, Integer> targets) {
         Map<Integer, String> byTarget = new TreeMap<>();
-        Objects.requireNonNullElse(parse(value.strip()), DEFAULT).paths.forEach((port, path) -> {
-            if (port != MAIN || Set.copyOf(targets.values()).size() == 1) {
-                byTarget.put(
-                        port == MAIN ? targets.values().iterator().next() : targets.getOrDefault(port, port),
-                        path.isEmpty() ? "/" : path);
-            }
-        });
+        // Nobody knows here whether an automatic probe has ever passed.
+        (isAutomatic(value) ? DEFAULT : Objects.requireNonNullElse(parse(value.strip()), DEFAULT))
+                .paths.forEach((port, path) -> {
+                    if (port != MAIN || Set.copyOf(targets.values()).size() == 1) {
+                        byTarget.put(
+                                port == MAIN ? targets.values().iterator().next() : targets.getOrDefault(port, port),
+                                path.isEmpty() ? "/" : path);
+                    }
+                });
         return byTarget;
+    }
+
+    static boolean isAutomatic(String value) {
+        return Objects.requireNonNullElse(parse(value.strip()), DEFAULT).automatic;
     }
 
     /** Ignores an invalid value, which an earlier release may have stored. */
@@ -78,13 +89,13 @@ public record ProbeLabel(boolean off, boolean rare, Map<Integer, String> paths) 
     private static @Nullable ProbeLabel parse(String text) {
         // YAML 1.1 reads an unquoted "off" as false.
         if (text.isEmpty() || text.equals(OFF) || text.equals("false")) {
-            return new ProbeLabel(!text.isEmpty(), false, Map.of());
+            return new ProbeLabel(!text.isEmpty(), false, false, Map.of());
         }
         Map<Integer, String> paths = new TreeMap<>();
-        boolean rare = false;
+        Set<String> words = new HashSet<>();
         for (String entry : text.split(",", -1)) {
-            if (entry.strip().equals(RARE)) {
-                rare = true;
+            if (Set.of(RARE, AUTO).contains(entry.strip())) {
+                words.add(entry.strip());
                 continue;
             }
             Matcher parts = ENTRY.matcher(entry.strip());
@@ -99,11 +110,26 @@ public record ProbeLabel(boolean off, boolean rare, Map<Integer, String> paths) 
                 return null;
             }
         }
-        return paths.size() > ENTRIES_MAX ? null : new ProbeLabel(false, rare, paths);
+        return paths.size() > ENTRIES_MAX
+                ? null
+                : new ProbeLabel(false, words.contains(RARE), words.contains(AUTO), paths);
     }
 
     /** Rejects a value that is invalid, or names nothing to probe. The spec must have its host options resolved. */
     public static void check(ClusterState state, ServiceSpec spec) {
+        check(spec, hasNames(spec), () -> ProxyResolver.isOnHost(state, spec));
+    }
+
+    /** A project's node reaches all ports of its containers, unless they have only an address on the LAN. */
+    static void check(ProjectService service) {
+        ServiceSpec spec = service.spec();
+        check(
+                spec,
+                hasNames(spec) || service.container().getPagesCount() > 0,
+                () -> service.isOnHost() || service.container().getBridged());
+    }
+
+    private static void check(ServiceSpec spec, boolean named, BooleanSupplier reachesAllPorts) {
         ProbeLabel label = parse(text(spec));
         if (label == null) {
             throw invalid(
@@ -113,19 +139,22 @@ public record ProbeLabel(boolean off, boolean rare, Map<Integer, String> paths) 
         }
         for (int port : label.paths.keySet()) {
             if (port == MAIN) {
-                if (!hasNames(spec) && !hasOnePort(spec)) {
+                if (!named && !hasOnePort(spec)) {
                     throw invalid(
                             spec,
                             "the service has neither an HTTPS name nor exactly one published TCP port; put the port before the path, as in 8080/health");
                 }
-            } else if (!ProxyResolver.isOnHost(state, spec)
-                    && !ProxyLabels.of(spec).containsValue(Integer.toString(port))
-                    && ProxyLabels.tcpPorts(spec)
-                            .noneMatch(each -> each.getPublishedPort() == port || each.getTargetPort() == port)) {
+            } else if (!reachesAllPorts.getAsBoolean() && !isPublishedOrRouted(spec, port)) {
                 throw invalid(
                         spec, "port " + port + " is neither published nor routed; name one of the service's TCP ports");
             }
         }
+    }
+
+    static boolean isPublishedOrRouted(ServiceSpec spec, int port) {
+        return ProxyLabels.of(spec).containsValue(Integer.toString(port))
+                || ProxyLabels.tcpPorts(spec)
+                        .anyMatch(each -> each.getPublishedPort() == port || each.getTargetPort() == port);
     }
 
     private static CommandException invalid(ServiceSpec spec, String reason) {
@@ -142,6 +171,15 @@ public record ProbeLabel(boolean off, boolean rare, Map<Integer, String> paths) 
                         .distinct()
                         .count()
                 == 1;
+    }
+
+    /** Returns the probe of a path, or of the start page if that is empty. */
+    RouteProbe.Builder probeOf(String path) {
+        return RouteProbe.newBuilder()
+                .setPath(path.isEmpty() ? "/" : path)
+                .setChosen(!path.isEmpty())
+                .setRare(rare)
+                .setAutomatic(automatic);
     }
 
     /** Returns the path for a published port, or null if it is not declared to be HTTP. */

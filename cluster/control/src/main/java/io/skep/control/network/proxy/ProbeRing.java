@@ -15,7 +15,6 @@ import io.skep.wire.NodeRole;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProbePlan;
 import io.skep.wire.ProjectContainer;
-import io.skep.wire.RouteProbe;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -152,10 +151,13 @@ public record ProbeRing(List<Node> nodes) {
         return List.copyOf(found);
     }
 
-    /** Returns the same for the container that gets a project's requests, while it runs. */
+    /**
+     * Returns the same for the container that gets a project's requests, while it runs. Its ports need not be
+     * published, and its pages behind the owner's own proxy count too.
+     */
     public List<DeclaredPort> ports(ProjectService service) {
         Node node = service.project().node();
-        if (service.probe().isEmpty() || !Project.isUp(service.container()) || !isMember(node)) {
+        if (!service.hasDirectProbes() || !Project.isUp(service.container()) || !isMember(node)) {
             return List.of();
         }
         ServiceSpec spec = service.spec();
@@ -163,6 +165,38 @@ public record ProbeRing(List<Node> nodes) {
         for (ProjectContainer.Port port : service.container().getPortsList()) {
             String address = port.getAddress().isEmpty() ? node.getStatus().getAddr() : port.getAddress();
             add(found, service.id(), spec, node, address, ProjectService.portConfig(port));
+        }
+        ProbeLabel label = ProbeLabel.of(spec);
+        String own = service.container().getAddress();
+        DeclaredPort common = DeclaredPort.newBuilder()
+                .setServiceId(service.id())
+                .setNodeId(node.getId())
+                .build();
+        label.paths().forEach((port, path) -> {
+            if (port != ProbeLabel.MAIN && !own.isEmpty() && !ProbeLabel.isPublishedOrRouted(spec, port)) {
+                found.add(common.toBuilder()
+                        .setAddress(own)
+                        .setPort(port)
+                        .setTargetPort(port)
+                        .setProbe(label.probeOf(path))
+                        .build());
+            }
+        });
+        String chosen = label.paths().getOrDefault(ProbeLabel.MAIN, "");
+        for (ProjectContainer.Page page : label.off()
+                ? List.<ProjectContainer.Page>of()
+                : service.container().getPagesList()) {
+            found.add(common.toBuilder()
+                    .setAddress(page.getAddress().isEmpty() ? node.getStatus().getAddr() : page.getAddress())
+                    .setHost(page.getHost())
+                    .setPort(page.getPort())
+                    .setTlsPort(page.getTlsPort())
+                    // Skep does not know whether that proxy strips a route's path.
+                    .setProbe((page.getPath().equals("/")
+                                    ? label.probeOf(chosen)
+                                    : label.probeOf("").setPath(page.getPath()))
+                            .setAutomatic(true))
+                    .build());
         }
         return List.copyOf(found);
     }
@@ -188,10 +222,7 @@ public record ProbeRing(List<Node> nodes) {
                     .setAddress(address)
                     .setPort(port.getPublishedPort())
                     .setTargetPort(port.getTargetPort())
-                    .setProbe(RouteProbe.newBuilder()
-                            .setPath(path.isEmpty() ? "/" : path)
-                            .setChosen(!path.isEmpty())
-                            .setRare(label.rare()))
+                    .setProbe(label.probeOf(path))
                     .build());
         }
     }

@@ -145,8 +145,7 @@ public final class ProjectResolver {
     public static CommandResult store(Transaction transaction, SetProjectLabels change) {
         Node node = Lookups.require(transaction.state(), Kind.NODE, change.getNodeId());
         if (change.hasProbe()) {
-            return CommandResults.of(
-                    transaction.put(Kind.NODE, resolved(transaction, withProbe(transaction.state(), node, change))));
+            return CommandResults.of(transaction.put(Kind.NODE, resolved(transaction, withProbe(node, change))));
         }
         ProjectNames.Builder names =
                 ProjectAccess.withoutLogins(node.getProjectNames(), change.getProject(), change.getService())
@@ -174,7 +173,7 @@ public final class ProjectResolver {
         return CommandResults.of(transaction.put(Kind.NODE, resolved(transaction, changed)));
     }
 
-    private static Node withProbe(ClusterState state, Node node, SetProjectLabels change) {
+    private static Node withProbe(Node node, SetProjectLabels change) {
         String key = change.getProject() + "/" + change.getService();
         Node.Builder changed = node.toBuilder();
         if (change.getProbe().isBlank()) {
@@ -182,10 +181,7 @@ public final class ProjectResolver {
             return changed.build();
         }
         changed.getProjectNamesBuilder().putProbes(key, change.getProbe().strip());
-        ProbeLabel.check(
-                state,
-                require(changed.build(), change.getProject(), change.getService())
-                        .spec());
+        ProbeLabel.check(require(changed.build(), change.getProject(), change.getService()));
         checkSize(changed.build());
         return changed.build();
     }

@@ -52,12 +52,16 @@ public record ProjectService(Project project, String name, List<ProjectContainer
         return ProjectMember.serviceId(project.node().getId(), project.name(), name);
     }
 
-    /** Returns the value of the label for probes: the stored one, or else the container's. */
+    /** Returns the value of the label for probes. A stored one replaces the container's, unless Skep has chosen it. */
     public String probe() {
-        return project.node()
-                .getProjectNames()
-                .getProbesOrDefault(
-                        project.name() + "/" + name, container().getLabelsOrDefault(SkepLabel.PROBE.key(), ""));
+        String own = container().getLabelsOrDefault(SkepLabel.PROBE.key(), "");
+        String stored = project.node().getProjectNames().getProbesOrDefault(project.name() + "/" + name, own);
+        return !own.isBlank() && ProbeLabel.isAutomatic(stored) ? own : stored;
+    }
+
+    /** Returns whether it may have probes apart from those of its HTTPS names. */
+    public boolean hasDirectProbes() {
+        return !probe().isEmpty() || container().getPagesCount() > 0;
     }
 
     public boolean hasProbedRoute() {

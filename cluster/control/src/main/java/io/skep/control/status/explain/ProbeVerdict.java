@@ -60,8 +60,7 @@ record ProbeVerdict(BackendFailure failure, String limit, boolean harmless) {
         Map<String, Set<String>> expected = new TreeMap<>();
         RouteProbes.of(state, service).keySet().forEach(route -> expected.put(route, proxies));
         for (DeclaredPort port : ring.ports(state, service)) {
-            expected.computeIfAbsent("port " + port.getTargetPort(), _ -> new TreeSet<>())
-                    .add(port.getNodeId());
+            expected.computeIfAbsent(target(port), _ -> new TreeSet<>()).add(port.getNodeId());
         }
         return of(reports, expected);
     }
@@ -111,10 +110,16 @@ record ProbeVerdict(BackendFailure failure, String limit, boolean harmless) {
         return failure.getDoubt() == Doubt.NEVER_PASSED && failure.getStatus() == 500;
     }
 
-    private static String target(BackendFailure failure) {
+    static String target(DeclaredPort port) {
+        return port.getHost().isEmpty()
+                ? "port " + port.getTargetPort()
+                : port.getHost() + port.getProbe().getPath();
+    }
+
+    static String target(BackendFailure failure) {
         return switch (failure.getSource()) {
             case ROUTE -> failure.getRoute();
-            case PORT -> "port " + failure.getPort();
+            case PORT -> failure.getRoute().isEmpty() ? "port " + failure.getPort() : failure.getRoute();
             case UNSPECIFIED, LISTENER, CLIENTS, UNRECOGNIZED -> "";
         };
     }

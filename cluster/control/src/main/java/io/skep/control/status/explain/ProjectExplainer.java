@@ -88,7 +88,10 @@ public final class ProjectExplainer {
                 "project",
                 project.id(),
                 project.qualifiedName(),
-                up + "/" + project.containers().size() + " containers running" + (cause.isEmpty() ? "" : "; " + cause),
+                Nodes.isDown(project.node()) && !cause.isEmpty()
+                        ? cause
+                        : up + "/" + project.containers().size() + " containers running"
+                                + (cause.isEmpty() ? "" : "; " + cause),
                 findings.list());
     }
 }

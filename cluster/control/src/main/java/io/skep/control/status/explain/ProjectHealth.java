@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * What is wrong with the containers of a project, by its node's last report and the probes of its names.
@@ -61,7 +62,9 @@ public record ProjectHealth(Project project, List<Finding> faults) {
             case CRASH_LOOP -> Optional.of(FindingCode.PROJECT_CRASH_LOOP);
             case UNHEALTHY -> Optional.of(FindingCode.PROJECT_UNHEALTHY);
             case FAILED -> Optional.of(FindingCode.PROJECT_CONTAINER_FAILED);
-            case RUNNING, STARTING, PAUSED, STOPPED, COMPLETED, UNKNOWN, UNRECOGNIZED -> Optional.empty();
+            case PAUSED, STOPPED ->
+                Optional.of(FindingCode.PROJECT_CONTAINER_FAILED).filter(_ -> container.getNeglected());
+            case RUNNING, STARTING, COMPLETED, UNKNOWN, UNRECOGNIZED -> Optional.empty();
         };
     }
 
@@ -70,8 +73,8 @@ public record ProjectHealth(Project project, List<Finding> faults) {
         List<Hint> hints = new ArrayList<>(
                 List.of(new Hint("check its logs", logsCommand(project.qualifiedName(), container.getService()))));
         switch (container.getState()) {
-            case UNHEALTHY -> hints.add(new Hint("restart it", "skep app restart " + target));
-            case FAILED ->
+            case UNHEALTHY, PAUSED -> hints.add(new Hint("restart it", "skep app restart " + target));
+            case FAILED, STOPPED ->
                 hints.add(new Hint(
                         "start it again, or remove the container if it is no longer needed",
                         "skep app start " + target));
@@ -105,7 +108,7 @@ public record ProjectHealth(Project project, List<Finding> faults) {
             case RUNNING -> "is running";
             case STARTING -> "is starting";
             case UNHEALTHY -> "fails its health check";
-            case PAUSED -> "is paused";
+            case PAUSED -> container.getNeglected() ? "has stayed paused" : "is paused";
             case STOPPED -> "is stopped" + cause;
             case COMPLETED -> "has exited with 0";
             case FAILED -> "has failed" + cause;
@@ -117,12 +120,11 @@ public record ProjectHealth(Project project, List<Finding> faults) {
     private static Optional<Finding> probeFault(ClusterState state, ProjectService service, Instant now) {
         Project project = service.project();
         String id = service.id();
-        List<BackendFailure> reports =
-                !service.hasProbedRoute() && service.probe().isEmpty()
-                        ? List.of()
-                        : ProbeVerdict.reports(state)
-                                .filter(each -> each.getServiceId().equals(id))
-                                .toList();
+        List<BackendFailure> reports = !service.hasProbedRoute() && !service.hasDirectProbes()
+                ? List.of()
+                : ProbeVerdict.reports(state)
+                        .filter(each -> each.getServiceId().equals(id))
+                        .toList();
         if (reports.isEmpty() || service.container().getState() != ProjectContainer.State.RUNNING) {
             return Optional.empty();
         }
@@ -132,7 +134,13 @@ public record ProjectHealth(Project project, List<Finding> faults) {
         RouteTable.of(state).routes().stream()
                 .filter(route -> route.getServiceId().equals(id) && route.hasProbe())
                 .forEach(route -> expected.put(RouteProbes.name(route), proxies));
-        ring.ports(service).forEach(port -> expected.put("port " + port.getTargetPort(), Set.of(port.getNodeId())));
+        Set<String> neverPassed = reports.stream()
+                .filter(each -> each.getDoubt() == BackendFailure.Doubt.NEVER_PASSED)
+                .map(ProbeVerdict::target)
+                .collect(Collectors.toSet());
+        ring.ports(service).stream()
+                .filter(port -> !port.getProbe().getAutomatic() || !neverPassed.contains(ProbeVerdict.target(port)))
+                .forEach(port -> expected.put(ProbeVerdict.target(port), Set.of(port.getNodeId())));
         ProbeVerdict verdict = ProbeVerdict.of(reports, expected);
         if (verdict == null
                 || verdict.harmless()
@@ -143,17 +151,16 @@ public record ProjectHealth(Project project, List<Finding> faults) {
                                         : TaskPorts.startGrace(0)))) {
             return Optional.empty();
         }
-        boolean atPort = verdict.failure().getSource() == BackendFailure.Source.PORT;
+        boolean atPort = verdict.failure().getRoute().isEmpty();
         return Optional.of(new Finding(
                         FindingCode.PROJECT_UNREACHABLE,
                         verdict.isPartial() ? Severity.WARNING : Severity.CRITICAL,
                         FindingSubjects.of(project),
-                        verdict.qualify(
-                                label(project, service.container()) + " " + ProbeVerdict.describe(verdict.failure())
-                                        + (atPort
-                                                ? " on its published port "
-                                                        + verdict.failure().getPort() + "/tcp"
-                                                : " at " + verdict.failure().getRoute())),
+                        verdict.qualify(label(project, service.container()) + " "
+                                + ProbeVerdict.describe(verdict.failure())
+                                + (atPort
+                                        ? " on its port " + verdict.failure().getPort() + "/tcp"
+                                        : " at " + verdict.failure().getRoute())),
                         new Hint("check its logs", logsCommand(project.qualifiedName(), service.name())),
                         new Hint(
                                 "restart it",
@@ -162,7 +169,9 @@ public record ProjectHealth(Project project, List<Finding> faults) {
                                 "check that it listens on 0.0.0.0, on "
                                         + (atPort
                                                 ? "that port"
-                                                : "the port of the label " + SkepLabel.PROXY_PORT.key()),
+                                                : verdict.failure().getSource() == BackendFailure.Source.PORT
+                                                        ? "the port that its proxy uses"
+                                                        : "the port of the label " + SkepLabel.PROXY_PORT.key()),
                                 ""),
                         ProbeFindings.CHOOSE_PATH)
                 .withKey(service.name() + " probe"));

@@ -49,7 +49,9 @@ final class ProjectSignals {
                         service.name(),
                         FindingSubjects.of(project),
                         common == null ? signal(service) : common,
-                        !service.ports().isEmpty() || service.wantsRoute(),
+                        !service.ports().isEmpty()
+                                || service.wantsRoute()
+                                || service.container().getPagesCount() > 0,
                         probes.hasPassed(service.container().getId()),
                         service.probe(),
                         ProbeLabel.nameablePorts(service.spec())))
@@ -72,12 +74,14 @@ final class ProjectSignals {
         } else if (container.getState() == ProjectContainer.State.STARTING) {
             return AppSignal.starting(name + " is starting");
         }
-        boolean probed = !probes.ring().ports(service).isEmpty() || service.hasProbedRoute();
+        boolean probed = service.hasProbedRoute()
+                || probes.ring().ports(service).stream()
+                        .anyMatch(port -> !port.getProbe().getAutomatic());
         return probes.running(
                 name,
                 service.id(),
                 fault == null ? null : AppSignal.failing(fault),
-                probed ? probes.hasPassed(container.getId()) : container.getHealthChecked(),
+                probes.hasPassed(container.getId()) || (!probed && container.getHealthChecked()),
                 probed,
                 since);
     }

@@ -36,6 +36,7 @@ import io.skep.wire.SetProjectLabels;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateProxy;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -231,11 +232,12 @@ final class ProjectResolverTest {
     }
 
     @Test
-    void aStoredProbeMustNameAPublishedPort() {
+    void aStoredProbeMustNameAPortThatTheNodeReaches() {
         report(
                 "oak",
                 "watched",
                 web("").clearLabels()
+                        .setBridged(false)
                         .addPorts(ProjectContainer.Port.newBuilder()
                                 .setPublished(8080)
                                 .setTarget(80)
@@ -245,6 +247,19 @@ final class ProjectResolverTest {
         }
         assertThat(storeProbe("8080/")).isEqualTo("8080/");
         assertThat(storeProbe("")).isEmpty();
+    }
+
+    @Test
+    void theContainersOwnLabelReplacesOnlyAProbeThatSkepHasChosen() {
+        report("oak", "watched", web("").clearLabels());
+        assertThat(storeProbe("9090,auto")).isEqualTo("9090,auto");
+        assertThat(ProbeLabel.pathsByTarget("9090,auto", Map.of()))
+                .as("what a restore has to pass")
+                .isEmpty();
+
+        report("oak", "watched", web("").clearLabels().putLabels("io.skep.probe", "off"));
+        assertThat(storeProbe("9090,auto")).isEqualTo("off");
+        assertThat(storeProbe("9090")).isEqualTo("9090");
     }
 
     private String storeProbe(String value) {

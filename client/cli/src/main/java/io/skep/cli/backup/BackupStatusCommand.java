@@ -169,7 +169,8 @@ final class BackupStatusCommand implements Callable<Integer> {
     }
 
     private static String every(Duration interval) {
-        return "every " + GoDuration.format(TimeUnit.NANOSECONDS.convert(interval));
+        return "every "
+                + GoDuration.format(TimeUnit.NANOSECONDS.convert(interval)).replaceFirst("(?<=[hm])(0m)?0s$", "");
     }
 
     static void printSettings(CommandContext terminal, BackupOverview status) {

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * such as {@code ./data} or a key under {@code volumes}. A volume with exactly that name comes first.
  */
 public final class VolumeNames {
+    private static final Pattern QUALIFIED_PROJECT = Pattern.compile("\\w[^/]*/[^/]+");
     private static final Pattern RELATIVE = Pattern.compile("\\.{1,2}([/\\\\].*)?|[^/]+/");
 
     private final CommandContext terminal;
@@ -133,11 +134,11 @@ public final class VolumeNames {
                 .name();
     }
 
-    /** Replaces each host path with the names of all its records. */
+    /** Replaces each host path with the names of all its records. {@code NODE/PROJECT} stays as it is. */
     public List<String> expand(List<String> arguments) throws IOException {
         List<String> names = new ArrayList<>();
         for (String argument : arguments) {
-            String source = source(argument);
+            String source = QUALIFIED_PROJECT.matcher(argument).matches() ? argument : source(argument);
             if (source.startsWith("/")) {
                 Optional<String> ofProject = ofProject(source);
                 names.addAll(

@@ -12,12 +12,14 @@ import io.skep.control.data.DataRecords;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.mount.ProtectedProjects;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.RestoredVolumes;
 import io.skep.control.data.volume.SetAsideRecords;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Nodes;
+import io.skep.control.project.ProjectBackups;
 import io.skep.engine.volume.Volumes;
 import io.skep.operations.volume.NodeVolumes.Inventory;
 import io.skep.store.ClusterState;
@@ -51,11 +53,26 @@ final class VolumeListing {
     private final Map<String, Set<String>> services;
     private final Map<String, NavigableSet<Mount>> mounts = new HashMap<>();
 
+    /** By a node's ID, and a volume's name or a host path. */
+    private final Map<List<String>, VolumeDetails.LastBackup> savedData = new HashMap<>();
+
     VolumeListing(ClusterState state, Map<String, Inventory> inventories) {
         this.state = state;
         this.activities = new ActivityJson(state);
         this.inventories = inventories;
         this.services = DataUsers.serviceNames(state);
+        ProjectBackups.all(state).stream()
+                .filter(record -> !record.getGone() && record.getOutcome().hasSucceededAt())
+                .flatMap(ProjectBackups::data)
+                // A backup keeps the entry of data that it has missed.
+                .filter(data -> data.project().getOmissionsList().stream()
+                        .noneMatch(omission -> omission.getMissing()
+                                && omission.getSource().equals(data.saved().getSource())))
+                .forEach(data -> savedData.put(
+                        List.of(data.project().getNodeId(), data.saved().getSource()),
+                        new VolumeDetails.LastBackup(
+                                Times.of(data.project().getOutcome().getSucceededAt()),
+                                data.saved().getReview().getVerdict().getSnapshot())));
         for (Service service : state.services().values()) {
             for (NamedMount mount : NamedMount.ofAllSlots(state, service)) {
                 add(
@@ -171,7 +188,7 @@ final class VolumeListing {
                 volume == null || !(volume.hasReplication() || volume.hasPeriodicWish() || volume.hasPeriodic())
                         ? null
                         : VolumeReplicationEndpoints.describe(state, volume),
-                volume == null || !volume.hasLastBackup() ? null : lastBackup(volume),
+                lastBackup(name, volume),
                 copies(name, volume).stream()
                         .map(copy -> describe(copy, volume))
                         .toList());
@@ -263,9 +280,29 @@ final class VolumeListing {
         return holder.equals(Replicas.pair(volume).getId()) ? HoldCode.CONVERSION : HoldCode.UNKNOWN;
     }
 
-    private static VolumeDetails.LastBackup lastBackup(VolumeRecord volume) {
-        return new VolumeDetails.LastBackup(
-                Times.of(volume.getLastBackup().getAt()), volume.getLastBackup().getSnapshot());
+    /**
+     * A project's volume or directory is saved with its project. Of several with one name, the oldest backup counts.
+     */
+    private VolumeDetails.@Nullable LastBackup lastBackup(String name, @Nullable VolumeRecord volume) {
+        if (volume != null && !ProtectedProjects.includes(volume)) {
+            return volume.hasLastBackup()
+                    ? new VolumeDetails.LastBackup(
+                            Times.of(volume.getLastBackup().getAt()),
+                            volume.getLastBackup().getSnapshot())
+                    : null;
+        }
+        String source = volume == null || volume.getHostPath().isEmpty() ? name : volume.getHostPath();
+        List<String> nodes = volume != null
+                ? List.of(volume.getNodeId())
+                : copies(name, null).stream().map(Copy::nodeId).toList();
+        List<VolumeDetails.LastBackup> found = nodes.stream()
+                .flatMap(node -> Stream.ofNullable(savedData.get(List.of(node, source))))
+                .toList();
+        return found.size() < nodes.size()
+                ? null
+                : found.stream()
+                        .min(Comparator.comparing(VolumeDetails.LastBackup::time))
+                        .orElse(null);
     }
 
     private List<Copy> copies(String name, @Nullable VolumeRecord volume) {

@@ -2,6 +2,8 @@ package io.skep.backup.app;
 
 import io.skep.backup.mount.MountCoverage;
 import io.skep.common.container.SavedApps;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.project.ProjectBackups;
 import io.skep.store.ClusterState;
@@ -11,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What a run saves for some names of volumes, data or apps.
@@ -39,7 +42,18 @@ public record NamedBackups(List<String> volumes, List<NodeApp> apps, boolean nee
                                                     app.node().getId() + "/" + app.name())
                                             .contains(name)))
                     .toList();
-            Optional<String> stack = isVolume || !found.isEmpty() ? Optional.empty() : AppSaver.find(state, name);
+            Optional<String> stack = isVolume ? Optional.empty() : AppSaver.find(state, name);
+            if (stack.isPresent()) {
+                // As in the other commands, a name without a node means the stack.
+                found = List.of();
+            } else if (found.size() > 1 && SavedApps.isProject(name)) {
+                throw new CommandException(
+                        Code.INVALID_ARGUMENT,
+                        "project " + name + " is on several nodes; choose one of "
+                                + found.stream()
+                                        .map(app -> DisplayFormat.name(app.node()) + "/" + name)
+                                        .collect(Collectors.joining(", ")));
+            }
             apps.addAll(found);
             if (stack.isPresent()) {
                 needsState = true;

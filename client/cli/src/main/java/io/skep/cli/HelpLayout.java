@@ -6,37 +6,48 @@ import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
- * Lists the commands of daily use first and the others by purpose, and prints each command's {@code footer} as its
- * examples.
+ * Lists the commands for a server with Compose projects first and the others by purpose, and prints each command's
+ * {@code footer} as its examples.
  */
 final class HelpLayout {
     private static final int NAME_COLUMN_WIDTH = 14;
     private static final List<Section> SECTIONS = List.of(
             new Section(
-                    "Daily use",
+                    "Look after a server and its apps",
+                    List.of(
+                            "status",
+                            "app",
+                            "why",
+                            "backup",
+                            "notify",
+                            "dashboard",
+                            "proxy",
+                            "user",
+                            "volume",
+                            "cluster",
+                            "recover",
+                            "doctor")),
+            new Section(
+                    "Run stacks",
                     List.of(
                             "compose",
-                            "app",
-                            "status",
-                            "why",
+                            "stack",
                             "ps",
                             "logs",
                             "exec",
-                            "stack",
-                            "volume",
-                            "backup",
-                            "cluster",
-                            "dashboard")),
-            new Section(
-                    "Set up applications", List.of("proxy", "update", "job", "secret", "config", "image", "registry")),
+                            "update",
+                            "job",
+                            "secret",
+                            "config",
+                            "image",
+                            "registry")),
             new Section(
                     "Work with single services",
                     List.of("service", "stop", "start", "restart", "run", "cp", "forward")),
-            new Section("Monitor and troubleshoot", List.of("notify", "top", "net", "doctor")),
             new Section(
-                    "Manage nodes and users",
-                    List.of("node", "swarm", "address", "devices", "user", "access", "certs")),
-            new Section("Set up this host", List.of("recover", "daemon", "completion", "up", "down")));
+                    "Manage a cluster",
+                    List.of("node", "top", "net", "swarm", "address", "devices", "access", "certs")),
+            new Section("Set up this host", List.of("daemon", "completion", "up", "down")));
 
     private record Section(String heading, List<String> commands) {}
 

@@ -205,7 +205,7 @@ class CommandTreeTest {
     void topLevelHelpLeadsWithTheCommandsOfDailyUse() {
         String firstSection = CliRun.of("--help").out().split("\n\n", -1)[1];
 
-        assertThat(firstSection).startsWith("Daily use:\n  compose ");
+        assertThat(firstSection).startsWith("Look after a server and its apps:\n  status ");
         assertThat(firstSection.lines())
                 .filteredOn(line -> line.matches(" {2}\\w.*"))
                 .hasSize(12);

@@ -15,8 +15,8 @@ public final class AppRoutes {
      * Lists the apps by name, for the <a href="../guides/dashboard.md">dashboard</a>. It asks no other node, and works
      * without a quorum. An app is left out unless the caller sees all its services.
      */
-    public static final ApiRoute<None, None, List<AppSummary>> LIST =
-            ApiRoute.of("GET", "/skep/apps").returnsList(AppSummary.class);
+    public static final ApiRoute<AppSummary.Query, None, List<AppSummary>> LIST =
+            ApiRoute.of("GET", "/skep/apps").withQuery(AppSummary.Query.class).returnsList(AppSummary.class);
 
     /**
      * Lists the <a href="../guides/projects.md">projects</a> by name. It asks no other node, and works without a

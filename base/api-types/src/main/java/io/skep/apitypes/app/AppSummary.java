@@ -10,12 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stack, or a service that belongs to none.
+ * A stack, a service that belongs to none, or a project.
  *
  * @param name its name
+ * @param reference what commands call it: its name, or {@code NODE/NAME} for a project if another app has that name
  * @param stack whether it is a stack
+ * @param project absent unless it is one; it has no containers while it is down
+ * @param version the image of the service that clients reach, or else of its first one
  * @param services the names of its services; none for a stack from git that is not deployed yet
- * @param volumes the names of the volumes that they mount
+ * @param volumes the names of the cluster's volumes that they mount
  * @param health whether it answers; absent if it has no service other than jobs
  * @param links the URLs of its HTTPS names, without wildcards and redirects to other sites
  * @param audience who gets through any of its names, ports and networks, in words; empty if it has none
@@ -26,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record AppSummary(
         String name,
+        String reference,
         boolean stack,
+        @Nullable ProjectSummary project,
+        String version,
         List<String> services,
         List<String> volumes,
         @Nullable Health health,
@@ -36,6 +42,13 @@ public record AppSummary(
         String survivalText,
         Backup backup,
         List<WatchedImage> images) {
+    /**
+     * Selects the apps.
+     *
+     * @param all whether to list the projects too, also those that are down and have data, a restore point or a backup
+     */
+    public record Query(boolean all) {}
+
     /**
      * Whether an app answers now.
      *
@@ -69,7 +82,7 @@ public record AppSummary(
      * The backups of an app's data.
      *
      * @param state the first of the states that applies
-     * @param time the oldest of its volumes' last backups; absent if none has one
+     * @param time the oldest of the last backups of its data; absent if none has one
      */
     public record Backup(BackupState state, @Nullable Instant time) {}
 

@@ -17,7 +17,8 @@ import java.util.Map;
  * @param directory the directory in which Compose ran
  * @param files its Compose files
  * @param health whether it answers
- * @param links the URLs of its HTTPS names, without wildcards and redirects to other sites
+ * @param links the URLs of its HTTPS names, without wildcards and redirects to other sites; or else those at the
+ *     owner's own proxy
  * @param audience who gets through any of its names, ports and networks, in words; empty if it has none
  * @param containers sorted by service and number, as its node has last reported them
  */
@@ -87,7 +88,7 @@ public record ProjectSummary(
         FAILED,
         /** It keeps exiting soon after its start. */
         CRASH_LOOP,
-        /** A value of a newer release. */
+        /** Its node is down, or it is a value of a newer release. */
         UNKNOWN
     }
 

@@ -11,10 +11,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a service, task or node. Its texts are meant for people; programs use the codes.
+ * The state of an app, service, task or node. Its texts are meant for people; programs use the codes.
  *
- * @param kind {@code service}, {@code task}, {@code node}, {@code project}, or {@code route} for an HTTPS name without
- *     a service
+ * @param kind {@code service}, {@code task}, {@code node}, {@code project}, {@code stack}, or {@code route} for an
+ *     HTTPS name without a service
  * @param id the object's ID
  * @param name the object's name
  * @param summary its status in one line
@@ -33,7 +33,7 @@ public record Explanation(String kind, String id, String name, String summary, L
     /**
      * Restricts the search.
      *
-     * @param type {@code service}, {@code task}, {@code node}, {@code route} or {@code project}
+     * @param type {@code service}, {@code task}, {@code node}, {@code route}, {@code project} or {@code stack}
      */
     public record Query(String type) {}
 

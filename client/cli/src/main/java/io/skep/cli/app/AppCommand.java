@@ -36,8 +36,8 @@ public final class AppCommand implements Runnable {
                 .addSubcommand(new AppRollbackCommand(terminal))
                 .addSubcommand(new AppRestoreCommand(terminal, skep))
                 .addSubcommand(new AppForgetCommand(terminal, skep))
-                .addSubcommand(new AppNameCommand(terminal))
-                .addSubcommand(new AppProbeCommand(terminal))
+                .addSubcommand(new AppNameCommand(terminal, skep))
+                .addSubcommand(new AppProbeCommand(terminal, skep))
                 .addSubcommand(new AppPolicyCommand(terminal));
     }
 

@@ -144,7 +144,7 @@ final class AppRestoreCommand implements Callable<Integer>, MayLoseData {
         if (dialog().confirm()) {
             AppRestoreReport done = send(plan.time().toString(), false);
             say("Restored " + path + " from " + source + ".");
-            done.outcome().notes().forEach(note -> say("Note: " + note + "."));
+            done.outcome().notes().forEach(dialog()::noteResult);
         }
         return CommandLine.ExitCode.OK;
     }

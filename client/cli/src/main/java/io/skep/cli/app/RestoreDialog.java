@@ -5,6 +5,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.engine.ResponseText;
 import io.skep.common.text.ControlCharacters;
+import io.skep.dashboard.report.CommandEvent;
 import java.io.IOException;
 
 /** What a restore and a rollback ask before they change an app, and what they say afterwards. */
@@ -12,6 +13,11 @@ record RestoreDialog(CommandContext terminal, String app, boolean dryRun, boolea
     void say(String line) {
         terminal.out().println(ControlCharacters.escape(line));
         terminal.out().flush();
+    }
+
+    void noteResult(String note) {
+        terminal.report(new CommandEvent.Note(note));
+        say("Note: " + note + ".");
     }
 
     /** Returns whether to go on after the plan. */
@@ -37,7 +43,7 @@ record RestoreDialog(CommandContext terminal, String app, boolean dryRun, boolea
      * @param result such as "restored"
      */
     void conclude(AppRestoreReport.Outcome plan, AppRestoreReport.Outcome done, String result) throws IOException {
-        done.notes().stream().filter(note -> !plan.notes().contains(note)).forEach(note -> say("Note: " + note + "."));
+        done.notes().stream().filter(note -> !plan.notes().contains(note)).forEach(this::noteResult);
         ResponseText.printWarnings(
                 terminal,
                 done.warnings().stream()

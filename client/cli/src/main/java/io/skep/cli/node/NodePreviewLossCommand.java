@@ -11,6 +11,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.label.StackLabels;
 import io.skep.common.text.ByteSizes;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -99,7 +100,7 @@ final class NodePreviewLossCommand implements Callable<Integer> {
             boolean promises = app.outcome() == LossForecast.AppOutcome.RETURNS
                     || app.outcome() == LossForecast.AppOutcome.RETURNS_AFTER_COMMAND;
             rows.add(List.of(
-                    printable(app.app()),
+                    printable(StackLabels.appName(app.app())),
                     JsonEnums.name(app.outcome()).replace('-', ' ')
                             + (promises && !app.confirmed() ? ", not confirmed" : ""),
                     printable(app.reason())));

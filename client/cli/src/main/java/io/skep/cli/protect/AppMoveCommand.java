@@ -9,6 +9,7 @@ import io.skep.cli.app.NamedApp;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.json.JsonView;
+import io.skep.dashboard.report.CommandPlan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -51,6 +52,9 @@ final class AppMoveCommand implements Callable<Integer> {
             description = "Do not ask before a project that is not protected gets paths and privileges on that node")
     private boolean yes;
 
+    @Option(names = "--dry-run", description = "Show the plan, and change nothing")
+    private boolean dryRun;
+
     AppMoveCommand(CommandContext terminal, ToIntFunction<List<String>> skep) {
         this.terminal = terminal;
         this.skep = skep;
@@ -60,7 +64,12 @@ final class AppMoveCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         AppKey key = AppKey.find(daemon.api(), name);
         if (key.isProject() || !(NamedApp.find(daemon.api(), name) instanceof NamedApp.OfServices(AppSummary app))) {
-            new ProjectMove(terminal, daemon, key).run(targetId(), yes);
+            ProjectMove move = new ProjectMove(terminal, daemon, key, targetId(), node);
+            if (dryRun) {
+                move.preview();
+            } else {
+                move.run(yes);
+            }
             return CommandLine.ExitCode.OK;
         }
         String targetId = targetId();
@@ -68,6 +77,19 @@ final class AppMoveCommand implements Callable<Integer> {
         if (data.isEmpty()) {
             throw new IOException(printable(name)
                     + " has no pinned data to move; to place its tasks, give its services a constraint");
+        }
+        if (dryRun) {
+            terminal.present(
+                    new CommandPlan.Move(
+                            name,
+                            node,
+                            data.stream()
+                                    .filter(volume -> !volume.ownerId().equals(targetId))
+                                    .map(volume -> volume.hostPath().isEmpty() ? volume.name() : volume.hostPath())
+                                    .toList(),
+                            List.of()),
+                    ProjectMove::lines);
+            return CommandLine.ExitCode.OK;
         }
         for (VolumeDetails volume : data) {
             // An earlier move has taken the other volumes of its tasks along.

@@ -14,11 +14,13 @@ import io.skep.cli.volume.MoveFollower;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.common.container.ProjectMember;
 import io.skep.common.label.StackLabels;
+import io.skep.dashboard.report.CommandPlan;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Moves a project through its periodic copy. One that is not protected gets a protection for the time of the move. */
 final class ProjectMove {
@@ -27,8 +29,12 @@ final class ProjectMove {
     private final ApiClient api;
     private final AppKey app;
     private final String name;
+    private final String targetId;
+    private final String targetName;
 
-    ProjectMove(CommandContext terminal, DaemonClient daemon, AppKey app) {
+    ProjectMove(CommandContext terminal, DaemonClient daemon, AppKey app, String targetId, String targetName) {
+        this.targetId = targetId;
+        this.targetName = targetName;
         this.terminal = terminal;
         this.daemon = daemon;
         this.api = daemon.api();
@@ -36,17 +42,47 @@ final class ProjectMove {
         this.name = StackLabels.appName(app.key());
     }
 
-    void run(String targetId, boolean confirmed) throws IOException, InterruptedException {
+    void preview() throws IOException {
+        ProtectionDetails before = api.call(StackProtectionRoutes.INSPECT.at(app.key()));
+        ProjectSummary project = app.project();
+        if (project != null && project.nodeId().equals(targetId)) {
+            throw new IOException(
+                    JsonFields.printable("project " + name + " is on node " + project.node() + " already"));
+        }
+        present(before.enabled() ? before : plan());
+    }
+
+    private void present(ProtectionDetails plan) {
+        terminal.present(
+                new CommandPlan.Move(
+                        name,
+                        targetName,
+                        plan.data().stream().map(ProtectionDetails.Data::source).toList(),
+                        plan.grants()),
+                ProjectMove::lines);
+    }
+
+    static List<String> lines(CommandPlan.Move plan) {
+        return Stream.of(
+                        Stream.of("To node        " + plan.node()),
+                        plan.data().stream().map(data -> "Moves          " + data),
+                        plan.grants().stream().map(grant -> "Allowed there  " + grant))
+                .flatMap(lines -> lines)
+                .map(JsonFields::printable)
+                .toList();
+    }
+
+    void run(boolean confirmed) throws IOException, InterruptedException {
         ProtectionDetails before = api.call(StackProtectionRoutes.INSPECT.at(app.key()));
         ProjectSummary project = app.project();
         if (project != null && project.nodeId().equals(targetId)) {
             say("Project " + name + " is on node " + project.node() + ".");
             return;
         }
-        ProtectionDetails protection = before.enabled() ? before : protect(targetId, confirmed);
+        ProtectionDetails protection = before.enabled() ? before : protect(confirmed);
         MoveDetails ended;
         try {
-            ended = move(targetId);
+            ended = move();
         } catch (ApiStatusException e) {
             endProtection(before);
             throw e;
@@ -71,23 +107,27 @@ final class ProjectMove {
         }
     }
 
-    private ProtectionDetails protect(String targetId, boolean confirmed) throws IOException {
-        ProtectionDetails plan = enable(targetId, List.of(), true);
+    private ProtectionDetails plan() throws IOException {
+        ProtectionDetails plan = enable(List.of(), true);
         if (!plan.obstacles().isEmpty()) {
             throw new IOException(
                     JsonFields.printable("cannot move project " + name + ": " + String.join("; ", plan.obstacles())));
         }
-        plan.data().forEach(data -> say("Moves          " + data.source()));
-        plan.grants().forEach(grant -> say("Allowed there  " + grant));
+        return plan;
+    }
+
+    private ProtectionDetails protect(boolean confirmed) throws IOException {
+        ProtectionDetails plan = plan();
+        present(plan);
         say(
                 "Its HTTPS names and backups go on only if the projects of that node are approved; see: skep app policy --help");
         if (!confirmed) {
             Confirmation.require(terminal, "nothing has changed");
         }
-        return enable(targetId, plan.grants(), false);
+        return enable(plan.grants(), false);
     }
 
-    private ProtectionDetails enable(String targetId, List<String> approved, boolean dryRun) throws IOException {
+    private ProtectionDetails enable(List<String> approved, boolean dryRun) throws IOException {
         ProjectSummary project = app.project();
         return api.call(StackProtectionRoutes.ENABLE
                 .at(app.key())
@@ -103,7 +143,7 @@ final class ProjectMove {
                         false)));
     }
 
-    private MoveDetails move(String targetId) throws IOException, InterruptedException {
+    private MoveDetails move() throws IOException, InterruptedException {
         String record = ProjectMember.recipeName(name);
         MoveDetails started =
                 api.call(VolumeMoveRoutes.START.at(record).withBody(new MoveDetails.Request(targetId, null)));

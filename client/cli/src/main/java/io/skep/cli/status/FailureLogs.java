@@ -53,11 +53,30 @@ final class FailureLogs {
 
     /** Returns the response for a service or task as the manager sent it. */
     static JsonView fetch(Explanation explanation, ApiClient api) throws IOException {
+        if (explanation.kind().equals("stack")) {
+            return ofStack(explanation, api);
+        }
         return explanation.kind().equals("node") || explanation.kind().equals("route")
                 ? JsonView.EMPTY
                 : api.find(LogRoutes.FAILURES
                         .at(explanation.id().replace('/', ':'))
                         .uri());
+    }
+
+    /** Returns the failures of the first service that has any, of those that the findings are about. */
+    private static JsonView ofStack(Explanation stack, ApiClient api) throws IOException {
+        for (String service : stack.findings().stream()
+                .flatMap(finding -> finding.subjects().stream())
+                .filter(subject -> subject.startsWith(stack.name() + "_"))
+                .map(subject -> subject.split("\\.", 2)[0])
+                .distinct()
+                .toList()) {
+            JsonView failures = api.find(LogRoutes.FAILURES.at(service).uri());
+            if (!failures.list("Failures").isEmpty()) {
+                return failures;
+            }
+        }
+        return JsonView.EMPTY;
     }
 
     static void print(CrashLoopFailures loop, PrintWriter out) {

@@ -14,6 +14,7 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
 import io.skep.common.json.JsonView;
+import io.skep.common.label.StackLabels;
 import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         description = {
-            "Show what needs attention, with fixes: the quorum, nodes, services, certificates and backups.",
+            "Show what needs attention, with fixes: apps, backups, certificates, nodes and the quorum.",
             "Exits with 1 if anything does. Works without a quorum. On a worker it checks only that node."
         },
         footer = "skep status --all",
@@ -203,7 +204,7 @@ public final class StatusCommand implements Callable<Integer> {
             out.println("%-11s%s %s%s"
                     .formatted(
                             i == 0 ? "Protected" : "",
-                            printable(app.app()),
+                            printable(StackLabels.appName(app.app())),
                             app.describe(),
                             app.reason().isEmpty() ? "" : ": " + printable(app.reason())));
         }
@@ -215,7 +216,6 @@ public final class StatusCommand implements Callable<Integer> {
     private static void printSummary(StatusReport status, PrintWriter out) {
         StatusReport.Quorum quorum = status.quorum();
         StatusReport.NodeCounts nodes = status.nodes();
-        StatusReport.ServiceCounts services = status.services();
         if (quorum == null) {
             out.println(printable(status.node()) + " is not a running manager, so only this node was checked.");
             return;
@@ -225,16 +225,13 @@ public final class StatusCommand implements Callable<Integer> {
                         ? ", " + quorum.reachable() + "/" + quorum.managers() + " managers reachable"
                         : "")
                 + (quorum.leader().isEmpty() ? "" : ", leader " + printable(quorum.leader())));
-        if (nodes == null || services == null) {
+        if (nodes == null) {
             out.println("State      catching up");
             return;
         }
         out.println("Nodes      " + nodes.ready() + "/" + nodes.total() + " ready");
-        out.println("Services   " + describe(services));
         StatusReport.AppCounts apps = status.appStates();
-        if (apps != null) {
-            out.println("Apps       " + describe(apps));
-        }
+        out.println("Apps       " + (apps != null ? describe(apps) : quorum.available() ? "none" : "not observed"));
     }
 
     private static String describe(StatusReport.AppCounts apps) {
@@ -247,11 +244,5 @@ public final class StatusCommand implements Callable<Integer> {
                                 + (apps.recovering() == 0 ? "" : " (" + apps.recovering() + " recovering)"))
                 .filter(part -> !part.startsWith("0 "))
                 .collect(Collectors.joining(", "));
-    }
-
-    private static String describe(StatusReport.ServiceCounts services) {
-        long stopped = services.stopped();
-        return (services.healthy() - stopped) + "/" + (services.total() - stopped) + " healthy"
-                + (stopped == 0 ? "" : ", " + stopped + " stopped");
     }
 }

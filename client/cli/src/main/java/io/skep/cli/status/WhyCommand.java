@@ -32,10 +32,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "why",
         description = {
-            "Explain why tasks are pending, were moved, restarted or rejected, and suggest fixes.",
+            "Explain what is wrong with an app, a service, a task or a node, and suggest fixes.",
             "Works with any manager."
         },
-        footer = {"skep why shop_web", "skep why photos.home", "skep why --type node oak"},
+        footer = {"skep why shop", "skep why photos.home", "skep why --type node oak"},
         mixinStandardHelpOptions = true)
 public final class WhyCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -51,12 +51,12 @@ public final class WhyCommand implements Callable<Integer> {
             names = "--type",
             paramLabel = "TYPE",
             defaultValue = "",
-            description = "Object type, if NAME is ambiguous: service, task, node, route or project")
+            description = "Object type, if NAME is ambiguous: service, task, node, route, project or stack")
     private String type = "";
 
     @Parameters(
             paramLabel = "NAME",
-            description = "Name or ID of a service, task (such as web.2), project or node, or an HTTPS name")
+            description = "Name or ID of an app, service, task (such as web.2) or node, or an HTTPS name")
     private String name = "";
 
     /** Resolves the names that only the client knows, such as those of the project's services. */

@@ -28,6 +28,7 @@ public enum OfferedCommand {
     APP_PROTECT(Scope.CLUSTER, Preview.PLAN, 1, "--method= --every= --accept-loss= --standby= --off"),
     APP_FAILOVER(Scope.CLUSTER, Preview.PLAN, 1, "--node-is-off"),
     APP_FAILBACK(Scope.CLUSTER, Preview.PLAN, 1, ""),
+    APP_MOVE(Scope.CLUSTER, Preview.PLAN, 1, "--to="),
     APP_RESTORE(Scope.CLUSTER, Preview.PLAN, 1, "--at= --to= --from="),
     APP_ROLLBACK(Scope.CLUSTER, Preview.PLAN, 1, "--to= --allow"),
     APP_FORGET(Scope.CLUSTER, Preview.PLAN, 1, ""),

@@ -11,6 +11,7 @@ public sealed interface CommandEvent
                 CommandFailure,
                 CommandEvent.Step,
                 CommandEvent.Warning,
+                CommandEvent.Note,
                 CommandEvent.BackedUp,
                 CommandEvent.Deployment,
                 CommandEvent.Verdict,
@@ -33,6 +34,9 @@ public sealed interface CommandEvent
     }
 
     record Warning(String message) implements CommandEvent {}
+
+    /** A part of the result that the plan could not name, such as where the old data is. */
+    record Note(String message) implements CommandEvent {}
 
     /**
      * A step of a backup has succeeded.

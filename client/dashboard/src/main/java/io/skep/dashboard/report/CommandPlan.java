@@ -231,6 +231,14 @@ public sealed interface CommandPlan extends CommandEvent {
      */
     record Failback(String app, List<StackTakeover.Move> moves) implements CommandPlan {}
 
+    /**
+     * Moves an app to another node.
+     *
+     * @param data none if it is there already
+     * @param grants what a project is allowed there
+     */
+    record Move(String app, String node, List<String> data, List<String> grants) implements CommandPlan {}
+
     record Rebalance(RebalanceForecast forecast) implements CommandPlan {
         @Override
         public Object terms() {

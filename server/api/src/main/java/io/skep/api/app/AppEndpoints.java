@@ -5,6 +5,8 @@ import io.skep.apitypes.app.AppRoutes;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.data.verdict.VerdictCache;
+import io.skep.control.network.exposure.Exposure;
+import io.skep.control.project.Project;
 import io.skep.control.status.state.AppStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.operations.ClusterProvider;
@@ -32,17 +34,18 @@ public final class AppEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add(AppRoutes.LIST, _ -> {
+        router.add(AppRoutes.LIST, call -> {
             ClusterAccess cluster = clusterProvider.cluster();
             ClusterState state = cluster.lastKnownState();
-            return new AppSummaries(state, states, AvailabilityRunner.observes(cluster), cluster.now())
-                    .list(permissions.get(), verdicts);
+            AppSummaries apps = new AppSummaries(state, states, AvailabilityRunner.observes(cluster), cluster.now());
+            return call.query().all() ? apps.all(permissions.get(), verdicts) : apps.list(permissions.get(), verdicts);
         });
         router.add(AppRoutes.PROJECTS, _ -> {
             ClusterAccess cluster = clusterProvider.cluster();
             ClusterState state = cluster.lastKnownState();
-            return new ProjectSummaries(state, states, AvailabilityRunner.observes(cluster), cluster.now())
-                    .list(AuthorizedView.of(state, permissions.get()));
+            ClusterState visible = AuthorizedView.of(state, permissions.get());
+            AppHealth health = new AppHealth(state, states, AvailabilityRunner.observes(cluster), cluster.now());
+            return new ProjectSummaries(state, health, Exposure.of(state)).list(visible, Project.all(visible));
         });
     }
 }

@@ -3,6 +3,7 @@ package io.skep.api.app;
 import io.skep.api.swarm.ImageUpdateEndpoints;
 import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.balance.AppVerdict;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.data.mount.NamedMount;
@@ -49,18 +50,28 @@ final class AppSummaries {
         this.backups = new AppBackups(state, now);
     }
 
+    /** Lists the projects too. */
+    List<AppSummary> all(CallerPermissions rights, VerdictCache verdicts) {
+        ClusterState visible = AuthorizedView.of(state, rights);
+        Map<String, AppVerdict> ofProtected = verdicts.of(state, visible, now).list().stream()
+                .filter(AppSummaries::isOfProject)
+                .collect(Collectors.toMap(
+                        verdict -> StackLabels.appName(verdict.app()), verdict -> forCaller(verdict, rights)));
+        List<AppSummary> apps = new ArrayList<>(list(rights, verdicts));
+        apps.addAll(new ProjectRows(state, backups, ofProtected)
+                .of(visible, new ProjectSummaries(state, health, exposure)));
+        apps.sort(Comparator.comparing(AppSummary::name));
+        return apps;
+    }
+
     List<AppSummary> list(CallerPermissions rights, VerdictCache verdicts) {
         ClusterState visible = AuthorizedView.of(state, rights);
         List<AppSummary> apps = new ArrayList<>();
         // Only an app whose services the caller all sees has a verdict.
         for (AppVerdict verdict : verdicts.of(state, visible, now).list()) {
-            AppVerdict adapted = verdict.withExplanation(
-                    verdict.node(),
-                    verdict.reason(),
-                    verdict.hints().stream()
-                            .map(hint -> CallerHints.adapt(state, rights, hint))
-                            .toList());
-            apps.add(summarize(subject(verdict.app(), verdict.stack()), adapted));
+            if (!isOfProject(verdict)) {
+                apps.add(summarize(subject(verdict.app(), verdict.stack()), forCaller(verdict, rights)));
+            }
         }
         for (FollowedStack followed : visible.followedStacks().values()) {
             AvailabilitySubject app = subject(followed.getId(), true);
@@ -70,6 +81,25 @@ final class AppSummaries {
         }
         apps.sort(Comparator.comparing(AppSummary::name));
         return apps;
+    }
+
+    private static boolean isOfProject(AppVerdict verdict) {
+        return !verdict.stack() && StackLabels.isProject(verdict.app());
+    }
+
+    private AppVerdict forCaller(AppVerdict verdict, CallerPermissions rights) {
+        return verdict.withExplanation(
+                verdict.node(),
+                verdict.reason(),
+                verdict.hints().stream()
+                        .map(hint -> CallerHints.adapt(state, rights, hint))
+                        .toList());
+    }
+
+    /** Returns the last part of an image's name, with its tag. */
+    static String version(String image) {
+        String name = image.replaceFirst("@.*", "");
+        return name.startsWith("sha256:") ? "" : name.substring(name.lastIndexOf('/') + 1);
     }
 
     private static AvailabilitySubject subject(String name, boolean isStack) {
@@ -93,7 +123,16 @@ final class AppSummaries {
                 .toList();
         return new AppSummary(
                 app.getName(),
+                app.getName(),
                 app.getKind().equals(AppSubjects.STACK),
+                null,
+                services.stream()
+                        .min(Comparator.comparing(
+                                        (Service service) -> !service.getSpec().hasProxy())
+                                .thenComparing(service -> service.getEndpoint().getPortsCount() == 0))
+                        .map(service -> version(
+                                service.getSpec().getTask().getContainer().getImage()))
+                        .orElse(""),
                 names,
                 volumes,
                 health.of(app),

@@ -1,8 +1,10 @@
 package io.skep.api.app;
 
+import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.app.ProjectSummary;
 import io.skep.common.Times;
 import io.skep.control.data.verdict.ClusterApp;
+import io.skep.control.model.Nodes;
 import io.skep.control.network.exposure.Entrance;
 import io.skep.control.network.exposure.Exposure;
 import io.skep.control.network.proxy.ProjectService;
@@ -10,11 +12,9 @@ import io.skep.control.network.proxy.ProxyLabels;
 import io.skep.control.project.Project;
 import io.skep.control.project.ProjectPolicy;
 import io.skep.control.status.explain.AppSubjects;
-import io.skep.control.status.state.AppStates;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ProjectContainer;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -28,14 +28,13 @@ final class ProjectSummaries {
     private final AppHealth health;
     private final Exposure exposure;
 
-    ProjectSummaries(ClusterState state, AppStates states, boolean hasQuorum, Instant now) {
+    ProjectSummaries(ClusterState state, AppHealth health, Exposure exposure) {
         this.state = state;
-        this.health = new AppHealth(state, states, hasQuorum, now);
-        this.exposure = Exposure.of(state);
+        this.health = health;
+        this.exposure = exposure;
     }
 
-    List<ProjectSummary> list(ClusterState visible) {
-        List<Project> projects = Project.all(visible);
+    List<ProjectSummary> list(ClusterState visible, List<Project> projects) {
         Map<String, Long> uses = Stream.concat(
                         projects.stream().map(Project::name),
                         ClusterApp.all(visible).stream().map(ClusterApp::name))
@@ -52,6 +51,7 @@ final class ProjectSummaries {
         List<Entrance> entrances = services.stream()
                 .flatMap(service -> exposure.entrancesOf(Entrance.Owner.of(service)).stream())
                 .toList();
+        List<String> links = AppSummaries.links(entrances);
         return new ProjectSummary(
                 project.name(),
                 reference,
@@ -61,15 +61,34 @@ final class ProjectSummaries {
                 ProjectPolicy.of(state, project).text(),
                 project.report().getDirectory(),
                 project.report().getFilesList(),
-                Objects.requireNonNull(health.of(AppSubjects.subject(AppSubjects.PROJECT, project.qualifiedName()))),
-                AppSummaries.links(entrances),
+                Objects.requireNonNullElse(
+                        health.of(AppSubjects.subject(AppSubjects.PROJECT, project.qualifiedName())),
+                        AppSummary.Health.REMOVED),
+                links.isEmpty() ? pages(project) : links,
                 AppSummaries.audience(entrances),
                 services.stream()
                         .flatMap(service -> service.containers().stream().map(container -> member(service, container)))
                         .toList());
     }
 
+    private static List<String> pages(Project project) {
+        return project.containers().stream()
+                .flatMap(container -> container.getPagesList().stream())
+                .map(page -> {
+                    boolean tls = page.getPort() == 0;
+                    int port = tls ? page.getTlsPort() : page.getPort();
+                    return (tls ? "https://" : "http://")
+                            + page.getHost()
+                            + (port == (tls ? 443 : 80) ? "" : ":" + port)
+                            + (page.getPath().equals("/") ? "" : page.getPath());
+                })
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     private static ProjectSummary.Member member(ProjectService service, ProjectContainer container) {
+        boolean isOutdated = Nodes.isDown(service.project().node());
         return new ProjectSummary.Member(
                 container.getId(),
                 container.getName(),
@@ -77,11 +96,11 @@ final class ProjectSummaries {
                 container.getNumber(),
                 container.getImage(),
                 container.getImageId(),
-                container.getState() == ProjectContainer.State.UNRECOGNIZED
+                isOutdated || container.getState() == ProjectContainer.State.UNRECOGNIZED
                         ? ProjectSummary.MemberState.UNKNOWN
                         : ProjectSummary.MemberState.valueOf(
                                 container.getState().name()),
-                container.getCause(),
+                isOutdated ? "its node is down" : container.getCause(),
                 Times.of(container.getSince()),
                 container.getPortsList().stream().map(ProjectSummaries::text).toList(),
                 container.getMountsList().stream()

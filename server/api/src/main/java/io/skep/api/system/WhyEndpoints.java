@@ -7,6 +7,7 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.text.EditDistance;
+import io.skep.control.data.verdict.ClusterApp;
 import io.skep.control.project.Project;
 import io.skep.control.status.explain.Explainer;
 import io.skep.control.status.explain.ProjectExplainer;
@@ -21,6 +22,7 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
@@ -28,9 +30,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code /skep/why/NAME}: explains the state of a service, task or node. A Skep extension. */
+/** {@code /skep/why/NAME}: explains the state of an app, service, task or node. A Skep extension. */
 public final class WhyEndpoints {
-    private static final Set<String> TYPES = Set.of("", "service", "task", "node", "route", "project");
+    private static final Set<String> TYPES = Set.of("", "service", "task", "node", "route", "project", "stack");
 
     private final ClusterProvider clusterProvider;
     private final UnaryOperator<ClusterState> authorizedView;
@@ -61,7 +63,7 @@ public final class WhyEndpoints {
     private Explanation explain(String name, String type) {
         if (!TYPES.contains(type)) {
             throw new ApiException(
-                    400, "invalid type \"" + type + "\": expected service, task, node, route or project");
+                    400, "invalid type \"" + type + "\": expected service, task, node, route, project or stack");
         }
         ClusterState state = clusterProvider.cluster().read();
         ClusterState visible = authorizedView.apply(state);
@@ -75,10 +77,29 @@ public final class WhyEndpoints {
             case Task task -> explainer.explain(unfiltered(state, Kind.TASK, task));
             case Project project ->
                 new ProjectExplainer(state, visible, clusterProvider.cluster().now()).explain(project);
+            case ClusterApp stack ->
+                ofStack(
+                        stack.name(),
+                        stack.services().stream()
+                                .map(service -> explainer.explain(unfiltered(state, Kind.SERVICE, service)))
+                                .toList());
             case ProxyRoute route -> routes.explain(route);
             default -> explainer.explain(unfiltered(state, Kind.NODE, (Node) found));
         };
         return explanation.withHints(hint -> callerHints.apply(state, hint));
+    }
+
+    private static Explanation ofStack(String name, List<Explanation> services) {
+        return new Explanation(
+                "stack",
+                name,
+                name,
+                services.stream()
+                        .map(service -> service.name() + " " + service.summary())
+                        .collect(Collectors.joining("; ")),
+                services.stream()
+                        .flatMap(service -> service.findings().stream())
+                        .toList());
     }
 
     /** Returns the complete object, because the caller's view may omit the fields in which its versions differ. */
@@ -87,13 +108,19 @@ public final class WhyEndpoints {
         return whole == null ? visible : whole;
     }
 
-    /** Resolves a service, node, task, route or project. A short task name refers to the newest task in its slot. */
+    /** Resolves a service, node, task, route or app. A short task name refers to the newest task in its slot. */
     private static Object find(ClusterState state, RouteExplainer routes, String type, String name) {
         List<Kind<?>> kinds = Stream.<Kind<?>>of(Kind.SERVICE, Kind.NODE, Kind.TASK)
                 .filter(kind -> type.isEmpty() || kind.toString().equals(type))
                 // The exact name of one kind wins over an id prefix of another.
                 .sorted(Comparator.comparing(kind -> !ObjectLookup.isExact(state, kind, name)))
                 .toList();
+        Optional<ClusterApp> stack = ClusterApp.all(state).stream()
+                .filter(app -> app.isStack() && app.name().equals(name) && (type.isEmpty() || type.equals("stack")))
+                .findFirst();
+        if (stack.isPresent() && kinds.stream().noneMatch(kind -> ObjectLookup.isExact(state, kind, name))) {
+            return stack.get();
+        }
         for (Kind<?> kind : kinds) {
             try {
                 return kind == Kind.NODE
@@ -127,7 +154,8 @@ public final class WhyEndpoints {
         }
         throw new ApiException(
                 404,
-                "no such " + (type.isEmpty() ? "service, task or node" : type) + ": " + name + suggestion(state, name));
+                "no such " + (type.isEmpty() ? "app, service, task or node" : type) + ": " + name
+                        + suggestion(state, name));
     }
 
     private static String suggestion(ClusterState state, String name) {
@@ -135,6 +163,8 @@ public final class WhyEndpoints {
         state.services()
                 .values()
                 .forEach(service -> names.add(service.getSpec().getAnnotations().getName()));
+        ClusterApp.all(state).forEach(app -> names.add(app.name()));
+        Project.all(state).forEach(project -> names.add(project.name()));
         state.nodes().values().forEach(node -> names.add(ObjectLookup.nodeName(node)));
         return names.isEmpty() ? "" : "; did you mean " + EditDistance.closest(name, names.stream()) + "?";
     }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.apitypes.app.AppSummary;
 import io.skep.apitypes.app.AppSummary.Backup;
 import io.skep.apitypes.app.AppSummary.BackupState;
+import io.skep.apitypes.app.ProjectSummary;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.usage.AppAvailability.State;
 import io.skep.common.Times;
+import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.data.verdict.VerdictCache;
@@ -21,6 +23,12 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.Cluster;
 import io.skep.wire.FollowedStack;
 import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ProjectBackup;
+import io.skep.wire.ProjectContainer;
+import io.skep.wire.ReportedProject;
 import io.skep.wire.Service;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
@@ -37,6 +45,7 @@ class AppSummariesTest {
     private final List<VolumeRecord.Builder> volumes = new ArrayList<>();
     private final List<String> followed = new ArrayList<>();
     private final AccessRule.Builder rule = AccessRule.newBuilder().setRole(AccessRule.Role.ADMIN);
+    private final Node.Builder node = manager();
     private final VerdictCache verdicts = new VerdictCache();
     private boolean hasQuorum = true;
 
@@ -105,6 +114,100 @@ class AppSummariesTest {
         assertThat(backup()).isEqualTo(new Backup(BackupState.FAILED, yesterday));
     }
 
+    @Test
+    void aProjectHasTheRowOfAStack() {
+        service("blog", "blog_web");
+        node.getDescriptionBuilder().getProjectsBuilder().addProjects(project("shop"));
+        assertThat(rows()).containsExactly("blog app:1 NOT_NEEDED no local data", "shop web:2 NONE one copy");
+
+        ProjectBackup.Builder saved = saved("shop");
+        assertThat(rows()).contains("shop web:2 COMPLETE backup only");
+
+        saved.addOmissionsBuilder().setText("/srv/photos: it is unreadable").setMissing(true);
+        assertThat(rows()).contains("shop web:2 PARTIAL one copy");
+
+        saved.getOutcomeBuilder().setError("the disk is full");
+        assertThat(apps().getLast().backup()).isEqualTo(new Backup(BackupState.FAILED, NOW));
+
+        rule.setRole(AccessRule.Role.OPERATOR).addStacks("blog");
+        assertThat(apps()).map(AppSummary::name).containsExactly("blog");
+    }
+
+    @Test
+    void aProjectThatIsDownStaysWhileSomethingIsLeftOfIt() {
+        service("converted", "converted_web");
+        node.getDescriptionBuilder().getProjectsBuilder().addDown("converted").addDown("notes");
+        saved("wiki").setGone(true);
+
+        assertThat(apps())
+                .filteredOn(app -> app.project() != null)
+                .map(app ->
+                        app.name() + " " + Objects.requireNonNull(app.health()).state())
+                .containsExactly("notes REMOVED", "wiki REMOVED");
+    }
+
+    @Test
+    void theContainersOfANodeThatIsDownAreUnknown() {
+        node.getDescriptionBuilder().getProjectsBuilder().addProjects(project("shop"));
+        node.getStatusBuilder().setState(NodeStatus.State.DOWN);
+
+        assertThat(Objects.requireNonNull(apps().getFirst().project()).containers())
+                .map(ProjectSummary.Member::state)
+                .containsExactly(ProjectSummary.MemberState.UNKNOWN);
+    }
+
+    @Test
+    void aContainerThatStaysPausedOrHasNotReturnedIsAFault() {
+        ProjectContainer.Builder web = node.getDescriptionBuilder()
+                .getProjectsBuilder()
+                .addProjectsBuilder()
+                .mergeFrom(project("shop"))
+                .getContainersBuilder(0);
+        for (ProjectContainer.State state : List.of(ProjectContainer.State.PAUSED, ProjectContainer.State.STOPPED)) {
+            web.setState(state).setNeglected(false);
+            assertThat(health().state()).isEqualTo(State.PLANNED);
+            web.setNeglected(true);
+            assertThat(health().state()).isEqualTo(State.DOWN);
+        }
+    }
+
+    private static ReportedProject project(String name) {
+        return ReportedProject.newBuilder()
+                .setName(name)
+                .addContainers(ProjectContainer.newBuilder()
+                        .setId("1")
+                        .setService("web")
+                        .setImage("registry.test/team/web:2")
+                        .setState(ProjectContainer.State.RUNNING))
+                .build();
+    }
+
+    private ProjectBackup.Builder saved(String project) {
+        cluster.getBackupsBuilder().getSettingsBuilder().setKeepLast(1);
+        ProjectBackup.Builder record = cluster.getBackupsBuilder()
+                .addProjectsBuilder()
+                .setKey("oak/" + project)
+                .setNodeId(node.getId())
+                .setName(project);
+        record.getOutcomeBuilder().setSucceededAt(Times.of(NOW));
+        return record;
+    }
+
+    private List<String> rows() {
+        return apps().stream()
+                .map(app -> app.reference() + " " + app.version() + " "
+                        + app.backup().state() + " " + app.survivalText())
+                .toList();
+    }
+
+    private static Node.Builder manager() {
+        Node.Builder node = Node.newBuilder().setId("oak").setRole(NodeRole.MANAGER);
+        node.getSpecBuilder().getAnnotationsBuilder().putLabels(SkepLabel.PROJECTS.key(), "approved");
+        node.getStatusBuilder().setState(NodeStatus.State.READY);
+        node.getDescriptionBuilder().setHostname("oak").getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "0.7.0");
+        return node;
+    }
+
     private AppSummary.Health health() {
         return Objects.requireNonNull(apps().getFirst().health());
     }
@@ -140,6 +243,7 @@ class AppSummariesTest {
     private List<AppSummary> apps() {
         Transaction transaction = new Transaction(ClusterState.empty(), Instant.EPOCH);
         transaction.put(Kind.CLUSTER, cluster.build());
+        transaction.put(Kind.NODE, node.build());
         services.forEach(service -> transaction.put(Kind.SERVICE, service.build()));
         volumes.forEach(volume -> transaction.put(Kind.VOLUME, volume.build()));
         followed.forEach(name -> transaction.put(
@@ -150,6 +254,6 @@ class AppSummariesTest {
                 .setLoginRule(rule)
                 .build();
         return new AppSummaries(transaction.commit(), new AppStates(), hasQuorum, NOW)
-                .list(CallerPermissions.of(Access.getDefaultInstance(), caller), verdicts);
+                .all(CallerPermissions.of(Access.getDefaultInstance(), caller), verdicts);
     }
 }

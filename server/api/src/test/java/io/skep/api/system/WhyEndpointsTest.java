@@ -70,15 +70,27 @@ class WhyEndpointsTest {
     }
 
     @Test
+    void aStackIsExplainedByItsServices() throws IOException {
+        api.send("POST", "/services/create", """
+                {"Name": "shop_web", "Labels": {"com.docker.stack.namespace": "shop"},
+                 "TaskTemplate": {"ContainerSpec": {"Image": "nginx:1"},
+                  "Placement": {"Constraints": ["node.hostname==board7"]}}}""", PATIENCE);
+
+        assertThat(get("/skep/why/shop"))
+                .contains("\"Kind\":\"stack\"", "shop_web 0/1 tasks running", "node.hostname==board7 not satisfied");
+    }
+
+    @Test
     void unknownNameSuggestsClosestMatch() throws IOException {
         assertThat(api.send("GET", "/skep/why/borad1", "", PATIENCE))
                 .isEqualTo(
                         new SocketApi.Response(
                                 404,
-                                "{\"message\":\"no such service, task or node: borad1; did you mean board1?\",\"code\":\"not_found\"}"));
+                                "{\"message\":\"no such app, service, task or node: borad1; did you mean board1?\",\"code\":\"not_found\"}"));
         assertThat(api.send("GET", "/skep/why/board1?type=service", "", PATIENCE)
                         .status())
                 .isEqualTo(404);
-        assertThat(get("/skep/why/board1?type=thing")).contains("expected service, task, node, route or project");
+        assertThat(get("/skep/why/board1?type=thing"))
+                .contains("expected service, task, node, route, project or stack");
     }
 }

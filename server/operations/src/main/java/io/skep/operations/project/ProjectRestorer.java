@@ -173,6 +173,10 @@ final class ProjectRestorer {
                     .adopt(whole ? recipe.getDaemonSettings() : ByteString.EMPTY)
                     .ifPresent(notes::add);
             warnings.addAll(host.installer(name).install(journal.build()));
+            if (changes.keepsOldData()) {
+                notes.add("the old data is beside what has replaced it, under names that end in " + journal.getSuffix()
+                        + "; \"skep volume ls\" lists the volumes among it");
+            }
             return changes.existing;
         } catch (ResticException e) {
             throw e.isDamage()

@@ -87,6 +87,11 @@ final class RestoreChanges {
         addOtherApps();
     }
 
+    boolean keepsOldData() {
+        return Stream.concat(data.values().stream(), files.values().stream().flatMap(List::stream))
+                .anyMatch(Target::exists);
+    }
+
     private Target target(ProjectRecipe.Data each) throws IOException {
         String source = recipe.getRealPathsOrDefault(each.getSource(), each.getSource());
         Volume volume = source.startsWith("/") ? null : engine.volumes().find(source);

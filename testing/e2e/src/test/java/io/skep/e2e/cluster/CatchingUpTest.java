@@ -34,7 +34,7 @@ class CatchingUpTest {
         swarm.createService(first, "web", "--replicas", "0");
 
         second.kill();
-        Await.untilContains(() -> first.skep("status").out(), "Quorum     lost", "Services   1/1 healthy");
+        Await.untilContains(() -> first.skep("status").out(), "Quorum     lost", "Apps       not observed");
 
         first.kill();
         first.restart();
@@ -44,7 +44,7 @@ class CatchingUpTest {
         second.restartWithoutWaiting();
         String status = Await.untilMatches(
                 "the manager has caught up", LabSwarm.SOON, this::status, text -> !text.contains("catching up"));
-        assertThat(status).contains("/2 ready", "Services   1/1 healthy");
+        assertThat(status).contains("/2 ready", "Apps       1 ");
         assertThat(metrics()).contains("swarm_manager_services_total 1");
     }
 
@@ -52,7 +52,7 @@ class CatchingUpTest {
         Shell.Result result = first.skep("status");
         if (result.out().contains("catching up")) {
             assertThat(result.status()).isOne();
-            assertThat(result.out()).doesNotContain("Nodes  ", "Services  ");
+            assertThat(result.out()).doesNotContain("Nodes  ", "Apps  ");
         }
         return result.out();
     }

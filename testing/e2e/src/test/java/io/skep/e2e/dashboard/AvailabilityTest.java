@@ -225,7 +225,7 @@ class AvailabilityTest {
                     boolean done = run.isDone();
                     String status = first.skep("status", "--all").out();
                     status.lines().filter(line -> line.contains("[service_")).forEach(seen::add);
-                    return done && status.contains("1/1 healthy");
+                    return done && first.skep("status", "--format=json").out().matches("(?s).*\"Healthy\": ?1\\b.*");
                 },
                 seen::toString);
         var _ = run.join();

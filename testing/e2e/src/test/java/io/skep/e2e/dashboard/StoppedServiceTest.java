@@ -46,7 +46,7 @@ class StoppedServiceTest {
             manager.powerOff();
             manager.powerOn();
             manager.restart();
-            Await.untilContains(() -> manager.skep("status").out(), "1/1 ready", "0/0 healthy, 1 stopped");
+            Await.untilContains(() -> manager.skep("status").out(), "1/1 ready", "Apps       1 stopped");
             assertThat(manager.docker("ps", "-q").expect()).isEmpty();
             assertThat(manager.skep("why", "web").expect()).contains("skep start web");
 

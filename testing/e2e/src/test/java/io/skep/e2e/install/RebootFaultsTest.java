@@ -129,8 +129,9 @@ final class RebootFaultsTest {
         assertThat(onEach("wc -l <boots")).containsOnly("2");
         assertThat(onEach(TINI_VERSION)).containsOnly("2");
         assertThat(run("skep status ack --for=1d no_backup; skep status ack --for=1d no_channel; skep status"))
-                .contains("3/3 ready", "2/2 healthy")
+                .contains("3/3 ready")
                 .doesNotContain("reboot");
+        assertThat(run("skep status --format json")).containsPattern("\"Healthy\": ?2\\b");
         assertThat(hosts.getFirst()
                         .dockerAsRoot("node", "ls", "--format", "{{.Availability}}")
                         .lines())

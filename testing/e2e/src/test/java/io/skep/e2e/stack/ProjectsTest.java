@@ -201,7 +201,7 @@ class ProjectsTest {
     }
 
     private void awaitState(String project, String state) {
-        Pattern row = Pattern.compile("(?m)^" + project + " +project +\\S+ +2 +" + state + "\\b");
+        Pattern row = Pattern.compile("(?m)^" + project + " +project +\\S+ +bb:1 +none +one copy +" + state + "\\b");
         Await.untilMatches(
                 project + " is " + state,
                 Shell.COMMAND_TIMEOUT,

@@ -42,12 +42,14 @@ declare namespace Command {
     Protection: { Details: ProtectionDetails; Data: ProtectionDetails['Data'] };
     Failover: { App: string; Moves: Move[] };
     Failback: { App: string; Moves: Move[] };
+    Move: { App: string; Node: string; Data: string[]; Grants: string[] };
     Rebalance: { Forecast: Api.Get<'rebalance/plan'> };
   }
 
   interface Events {
     Step: { Subject: string; State: 'working' | 'done' | 'failed'; Detail: string };
     Warning: { Message: string };
+    Note: { Message: string };
     BackedUp: { Step: string };
     Deployment: { Deployment: Api.StackUpdate };
     Verdict: { Verdict: NonNullable<Api.Item<Api.Get<'apps'>>['Survival']> };

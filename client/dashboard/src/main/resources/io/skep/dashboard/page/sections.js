@@ -18,7 +18,6 @@ export const SECTIONS = [
     views: [
       { name: '' },
       { name: 'app', load: () => import('./views/app.js') },
-      { name: 'project', load: () => import('./views/project.js') },
       { name: 'deploy', load: () => import('./views/deploy.js') },
       { name: 'removed', load: () => import('./views/removed.js') },
       { name: 'logs', load: () => import('./views/logs.js') },
@@ -27,6 +26,7 @@ export const SECTIONS = [
       // Other names of the first two, for bookmarks and for the subjects of findings.
       { name: 'stacks' },
       { name: 'stack', load: () => import('./views/app.js') },
+      { name: 'project', load: () => import('./views/app.js') },
     ],
   },
   {

@@ -178,13 +178,16 @@ class AppActionsTest {
         browser.press("Back up");
         awaitPlan("project-backup", "Backs up to", "diary");
         confirm("Back up", "diary");
-        browser.awaitTextIn(".properties", " ago", "./uploads");
+        browser.awaitTextIn(".properties", "backup only", " ago");
+        browser.awaitTextIn("[aria-label='Volumes and host paths']", "./uploads", "Exclude");
+        assertThat(skep("volume ls")).containsPattern("(?m)^diary_data .* 20\\d\\d-");
         audit.check("project-data");
 
         inProject(manager, "diary", "echo second | tee /data/rows >/uploads/rows");
         browser.press("Restore");
         awaitPlan("project-restore", "You lose what was written to", "“data”", "“./uploads”", "Returns diary on");
         browser.press("Restore");
+        browser.awaitTextIn("dialog", "under names that end in .replaced-");
         finish("project-restore-done");
         assertThat(inProject(manager, "diary", "echo $(cat /data/rows /uploads/rows)"))
                 .isEqualTo("first first");
@@ -341,21 +344,33 @@ class AppActionsTest {
         browser.press("Fail back");
         finish("project-failback-done");
         assertThat(inProject(worker, "ledger", "echo $(cat /data/rows)")).isEqualTo("first second");
+        move("project", "ledger");
+        assertThat(inProject(manager, "ledger", "echo $(cat /data/rows)")).isEqualTo("first second");
+        browser.press("Overview");
+        browser.awaitText("2 incidents in");
         open("app/album/data");
         browser.press("Fail back");
         awaitPlan("failback", "Moves album and its data", "Nothing is lost");
         browser.press("Fail back");
         finish("failback-done");
         assertThat(inTask(worker, "album", "cat /data/rows")).isEqualTo("photo");
+        move("stack", "album");
+        assertThat(inTask(manager, "album", "cat /data/rows")).isEqualTo("photo");
 
         browser.press("Protect");
         choose("Method", "End the protection");
         awaitPlan("unprotect", "The data in the second copy of", "Ends the protection of album");
         confirm("Apply", "Protect album");
         skep("app protect ledger --off --yes");
-        // A complete backup would miss their node.
-        worker.docker("rm", "--force", "ledger-db-1").expect();
+        manager.docker("rm", "--force", "ledger-db-1").expect();
         skep("stack rm album --volumes --yes");
+    }
+
+    private void move(String kind, String app) {
+        browser.press("Move");
+        awaitPlan(kind + "-move", "Moves " + app + " to " + manager.name(), "./uploads");
+        browser.press("Move");
+        finish(kind + "-move-done");
     }
 
     private void awaitFirstStart(String kind) {
@@ -414,6 +429,8 @@ class AppActionsTest {
 
     private void failProjectOver(LabHost worker) {
         openProject("ledger");
+        browser.awaitTextIn(".page-header", "failing", "Fail over");
+        assertThat(browser.text(".page-header")).doesNotContain("running");
         browser.press("Fail over");
         awaitPlan(
                 "project-failover",

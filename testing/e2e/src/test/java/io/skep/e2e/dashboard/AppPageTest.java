@@ -133,9 +133,9 @@ class AppPageTest {
         visit("");
         browser.awaitTextIn(
                 "[aria-label=Apps]",
-                "clock running, not checked not published no local data not needed not checked",
+                "clock running, not checked not published no local data not needed bb:1 Newer: not checked",
                 "wiki answering wiki.home anyone on the LAN backup only",
-                " ago not checked");
+                " ago bb:1.3 Newer: not checked");
         assertThat(browser.text("a[href='https://wiki.home']")).contains("wiki.home");
         assertThat(browser.text("#sidebar nav")).isEqualTo("Apps Cluster Storage Network Settings");
         audit.check("apps");

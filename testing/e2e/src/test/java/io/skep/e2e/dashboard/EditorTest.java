@@ -9,6 +9,7 @@ import io.skep.e2e.lab.LabAddresses;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
 import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.Shell;
 import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -243,6 +244,28 @@ class EditorTest {
                 .allSatisfy(response -> assertThat(response).asString().startsWith("access denied"));
         assertThat((List<?>) user.run(PLAN, "shop", invalid))
                 .allSatisfy(response -> assertThat(response).asString().contains("invalid YAML"));
+    }
+
+    @Test
+    void anEditThatWasRolledBackCanBeContinued() {
+        String good = "services: {web: {image: 'bb:1', command: sleep 1d, stop_grace_period: 0s}}";
+        String bad = good.replace("sleep 1d", "sleep many");
+        deployFromTerminal("typo", good);
+        load("deploy/typo");
+        owner.fill("Compose file", bad);
+        owner.press("Preview changes");
+        owner.awaitText("many");
+        owner.press("Deploy");
+        Await.untilPrints(() -> manager.skep("stack", "history", "typo"), "rolled back");
+
+        load("deploy/typo");
+        owner.press("Continue with its files");
+        Await.untilEquals(
+                "the edit is back",
+                Shell.COMMAND_TIMEOUT,
+                bad,
+                () -> owner.run("return document.querySelector('textarea').value"));
+        manager.skep("stack", "rm", "typo").expect();
     }
 
     @Test

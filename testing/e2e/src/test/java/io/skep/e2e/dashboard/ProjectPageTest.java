@@ -30,6 +30,7 @@ class ProjectPageTest {
                         "--restart=always",
                         "--stop-signal=KILL",
                         "--publish=8080:80",
+                        "--volume=time:/time",
                         "bb:1",
                         "sh",
                         "-c",
@@ -49,7 +50,7 @@ class ProjectPageTest {
                 new Browser(laptop, Files.createDirectories(shared.lab().state().resolve("browser")))) {
             browser.open(Objects.requireNonNull(server.inputReader().readLine()));
             PageAudit audit = new PageAudit(browser);
-            browser.awaitText("Projects", "clock");
+            browser.awaitText("clock", "bb:1", "one copy", "Next steps");
             audit.check("projects");
             browser.press("clock");
             browser.awaitText("1 of 1 container running", "bb:1");
@@ -96,6 +97,28 @@ class ProjectPageTest {
             confirm(browser, "Stop", "skep app stop");
             browser.awaitTextIn(".page-header", "stopped");
             assertThat(worker.docker("ps", "--quiet").expect()).isEmpty();
+            browser.press("Data");
+            browser.awaitText("If its node fails", "time:/time");
+            audit.check("project-data");
+
+            // Another update leaves a restore point.
+            worker.docker("commit", "--change=LABEL org.opencontainers.image.version=3", "clock", "bb:3")
+                    .expect();
+            worker.docker("rm", "clock").expect();
+            worker.docker(
+                            "run",
+                            "--detach",
+                            "--name=clock",
+                            "--restart=always",
+                            "--stop-signal=KILL",
+                            "bb:3",
+                            "sleep",
+                            "1d")
+                    .expect();
+            worker.docker("rm", "--force", "clock").expect();
+            browser.press("Overview");
+            browser.awaitTextIn(".page-header", "down");
+            audit.check("project-down");
             assertThat(audit.takeProblems()).isEmpty();
         } finally {
             server.destroy();

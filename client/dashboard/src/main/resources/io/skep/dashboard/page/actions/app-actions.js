@@ -5,6 +5,8 @@ import { h } from '../lib/dom.js';
 import { forgetQuery, query } from '../lib/query.js';
 import { followedStacks } from '../state/updates.js';
 import { commandAction, flag, option } from '../ui/command-action.js';
+import { failOverProject } from './data-actions.js';
+import { lifecycleActions } from './project-actions.js';
 import { imageField, invalidImage, removeService, removeStack, rollBackService } from './service-actions.js';
 import { SAFE_UPDATE } from './update-actions.js';
 
@@ -86,7 +88,10 @@ export const rollBackTo = (app, { Number, CanReturn }) => Boolean(CanReturn) &&
  * @returns {(Action | false | undefined)[]}
  */
 export function appActions(app) {
-  const { name, isStack, services } = app;
+  const { name, isStack, services, project } = app;
+  if (project) {
+    return project.Containers.some(({ State }) => State === 'unknown') ? [failOverProject(project)] : lifecycleActions(project);
+  }
   const runs = services.some((service) => !service.Stopped);
   return services.length === 0 ? [] : [
     services.some((service) => service.Stopped) && lifecycle(app, 'Start', 'start'),

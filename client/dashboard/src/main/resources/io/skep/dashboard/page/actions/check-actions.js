@@ -24,7 +24,7 @@ const effect = (value) => (value
  * @param {import('../state/apps.js').App} app
  * @returns {SetProbe}
  */
-export const stackProbes = ({ services }) => (name, value, label) => {
+const stackProbes = ({ services }) => (name, value, label) => {
   const service = services.find(({ Spec }) => Spec.Name === name);
   return service !== undefined && commandAction({
     label,
@@ -42,7 +42,7 @@ export const stackProbes = ({ services }) => (name, value, label) => {
  * @param {import('../state/projects.js').Project} project
  * @returns {SetProbe}
  */
-export const projectProbes = (project) => (service, value, label) => ({
+const projectProbes = (project) => (service, value, label) => ({
   label,
   subject: `of ${service}`,
   permission: ADMIN_ONLY,
@@ -53,3 +53,6 @@ export const projectProbes = (project) => (service, value, label) => ({
     return 'Done.';
   },
 });
+
+/** @param {import('../state/apps.js').App} app */
+export const probeSetter = (app) => (app.project ? projectProbes(app.project) : stackProbes(app));

@@ -3,6 +3,8 @@
 import { h } from '../lib/dom.js';
 import { formatDateTime } from '../lib/format.js';
 import { poll } from '../lib/query.js';
+import { appTimeline } from '../state/apps.js';
+import { cluster } from '../state/cluster.js';
 import { dataName } from '../state/data-names.js';
 import { activeNodes } from '../state/node-choices.js';
 import { ADMIN_ONLY } from '../state/permissions.js';
@@ -16,6 +18,7 @@ import { backUp, backupField, noRepository, restoreNodeField } from './volume-ac
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 /** @typedef {import('../ui/action-dialog.js').Values} Values */
+/** @typedef {import('../state/projects.js').Project} Project */
 
 /**
  * @typedef {object} Target
@@ -97,6 +100,19 @@ const failOver = (target) => commandAction({
 const failBack = (target) => commandAction({ ...forAdmin(target, 'Fail back'), commands: () => [['app', 'failback', target.operand]] });
 
 /**
+ * @param {Target} target
+ * @param {string} [nodeId] where it is now
+ */
+function move(target, nodeId) {
+  const others = () => activeNodes().filter(({ node }) => node.ID !== nodeId);
+  return cluster.nodes.size > 1 && others().length > 0 && commandAction({
+    ...forAdmin(target, 'Move'),
+    fields: [{ name: 'node', label: 'To node', value: others()[0].value, options: others }],
+    commands: ({ node }) => [['app', 'move', target.operand, '--to', node]],
+  });
+}
+
+/**
  * Only a complete backup has a stack's settings, so one of its volumes may have a later one.
  * @param {Api.Volume[]} volumes
  */
@@ -136,7 +152,7 @@ const restoreStack = (target, volumes) => commandAction({
  * @param {import('../state/apps.js').App} app
  * @returns {(Action | false)[]}
  */
-export function stackDataActions(app) {
+function stackDataActions(app) {
   const target = { name: app.name, operand: app.name, key: app.key };
   const names = new Set(app.services.map(({ Spec }) => Spec.Name));
   const volumes = (volumeList().data?.Volumes ?? []).filter(({ Kind, Services }) => Kind !== 'local' && Services.some((name) => names.has(name)));
@@ -145,42 +161,54 @@ export function stackDataActions(app) {
     names.size > 0 && backUp(app.name, [app.name]),
     volumes.length > 0 && restoreStack(target, volumes),
     isStack && protect(target),
+    volumes.some(({ Kind }) => Kind === 'pinned') && move(target, volumes[0].NodeID),
     isStack && volumes.some(({ Replication }) => Replication?.Method === 'periodic') && failOver(target),
     isStack && volumes.some(({ Replication }) => Replication?.Periodic?.Home) && failBack(target),
   ];
 }
 
 /**
- * The tag keeps the name of the node that had the project at its first backup.
- * @param {import('../state/projects.js').Project} project
+ * The timeline knows a project's backups from those of a namesake, also after a move.
+ * @param {Project} project
  */
-function projectSnapshots(project) {
-  const own = snapshotsTagged((tag) => tag === `project=${qualifiedName(project)}`);
-  return own.data?.length ? own : snapshotsTagged((tag) => tag.startsWith('project=') && tag.endsWith(`/${project.Name}`));
-}
+const projectBackups = (project) => ({
+  data: appTimeline(project.Reference).data?.Entries.filter(({ Kind }) => Kind === 'backup')
+    .flatMap(({ Command }) => /--at (\S+)$/.exec(Command ?? '')?.[1] ?? []).map((Time) => ({ Time })),
+});
+
+/** @param {Project} project */
+const targetOf = (project) => ({ name: project.Reference, operand: qualifiedName(project), key: projectKey(project) });
+
+/** @param {Project} project */
+export const failOverProject = (project) => recipeOf(project)?.Node === project.Node && failOver(targetOf(project));
 
 /**
- * @param {import('../state/projects.js').Project} project
+ * @param {Project} project
  * @returns {(Action | false)[]}
  */
-export function projectDataActions(project) {
-  const target = { name: project.Reference, operand: qualifiedName(project), key: projectKey(project) };
+function projectDataActions(project) {
+  const target = targetOf(project);
   const recipe = recipeOf(project);
   const isProtected = recipe?.Node === project.Node;
   const isAway = isProtected && poll(`skep/volumes/${encodeURIComponent(recipe.Name)}/replication`).data?.Periodic?.Home;
   // A manager needs no approval.
-  const approved = project.Policy === 'approved' || backupStatus().data?.Steps.some(({ Name }) => Name === `project ${qualifiedName(project)}`);
+  const approved = project.Policy === 'approved' || cluster.nodes.get(project.NodeID)?.Spec.Role === 'manager'
+    || backupStatus().data?.Steps.some(({ Name }) => Name === `project ${qualifiedName(project)}`);
   return [
-    approved ? backUp(project.Reference, [project.Name]) : approveNode(project),
+    approved ? backUp(project.Reference, [project.Reference]) : approveNode(project),
     Boolean(approved) && commandAction({
       ...forAdmin(target, 'Restore'),
       destructive: true,
       unavailable: noRepository(),
-      fields: [backupField('at', () => projectSnapshots(project)), restoreNodeField],
+      fields: [backupField('at', () => projectBackups(project)), restoreNodeField],
       commands: ({ at, node }) => [['app', 'restore', target.operand, ...option('--at', at), ...option('--to', node)]],
     }),
     (isProtected || !recipe) && protect(target),
-    isProtected && failOver(target),
+    move(target, project.NodeID),
+    failOverProject(project),
     Boolean(isAway) && failBack(target),
   ];
 }
+
+/** @param {import('../state/apps.js').App} app */
+export const dataActions = (app) => (app.project ? projectDataActions(app.project) : stackDataActions(app));

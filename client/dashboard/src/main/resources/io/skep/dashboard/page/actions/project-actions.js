@@ -21,7 +21,7 @@ const PREVIEW_MAX_AGE_MILLIS = 4000;
  * @returns {(Action | false)[]}
  */
 export function lifecycleActions(project, service) {
-  const containers = project.Containers.filter(({ Service }) => !service || Service === service);
+  const containers = project.Containers.filter(({ Service, State }) => State !== 'unknown' && (!service || Service === service));
   const active = containers.some((container) => isUp(container) || ['paused', 'crash_loop'].includes(container.State));
   /** @param {string} label */
   const action = (label) => commandAction({
@@ -31,7 +31,7 @@ export function lifecycleActions(project, service) {
     commands: () => [['app', label.toLowerCase(), qualifiedName(project), ...service ? [service] : []]],
   });
   return [
-    (!active || containers.some(({ State }) => State === 'stopped' || State === 'failed')) && action('Start'),
+    containers.some(({ State }) => !active || State === 'stopped' || State === 'failed') && action('Start'),
     active && action('Restart'),
     active && action('Stop'),
   ];

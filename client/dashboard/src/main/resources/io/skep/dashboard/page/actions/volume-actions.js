@@ -13,7 +13,7 @@ import { commandAction, option } from '../ui/command-action.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 
-const NOT_PINNED = 'Only pinned volumes can be moved, and only pinned and shared ones backed up. See: skep volume policy pinned';
+const NOT_PINNED = 'This volume is not pinned. If it belongs to a project, use the project’s page; otherwise see: skep volume policy pinned';
 
 /** @param {Api.Volume} volume */
 const pathOf = (volume) => /** @type {const} */ (`skep/volumes/${encodeURIComponent(volume.Name)}`);
@@ -86,7 +86,7 @@ export const backUp = (subject, volumes) =>
 
 /**
  * @param {string} name
- * @param {() => {data?: Api.Snapshot[]}} snapshots to choose from
+ * @param {() => {data?: {Time: string}[]}} snapshots to choose from
  * @returns {import('../ui/action-dialog.js').Field}
  */
 export const backupField = (name, snapshots) => ({
@@ -114,5 +114,5 @@ const restore = ({ Name }) => commandAction({
 export const volumeActions = (volume) => [
   volume.Kind !== 'shared' && (activeMove(volume) ? cancelMove(volume) : move(volume)),
   ...[backUp(dataList([volume.Name]), [volume.Name]), restore(volume)]
-    .map((action) => (volume.Kind === 'local' ? { ...action, unavailable: NOT_PINNED } : action)),
+    .map((action) => (volume.Kind === 'local' && !volume.LastBackup ? { ...action, unavailable: NOT_PINNED } : action)),
 ];

@@ -4,22 +4,29 @@ import { compareText } from '../lib/format.js';
 import { poll } from '../lib/query.js';
 import { cluster } from './cluster.js';
 import { isJob, stackOf } from './model.js';
+import { projectId } from './projects.js';
 
 /** @typedef {Api.Item<Api.Get<'apps'>>} AppSummary */
 
 /**
- * A stack, or a service that belongs to none.
+ * A stack, a service that belongs to none, or a project.
  * @typedef {object} App
- * @property {string} key its name in `/skep/stacks/`: NAME or service:NAME
- * @property {string} name
+ * @property {string} key NAME or service:NAME, as in `/skep/stacks/`, or project:NAME
+ * @property {string} name in commands
  * @property {boolean} isStack
- * @property {Api.Service[]} services
+ * @property {Api.Service[]} services none for a project
+ * @property {import('./projects.js').Project} [project]
  * @property {AppSummary} [summary] absent on a Docker Engine, and if the user sees only some of the services
  */
 
 const SERVICE_PREFIX = 'service:';
 
-export const appSummaries = () => poll('skep/apps');
+/** Each request lists the repositories. */
+const TIMELINE_MAX_AGE_MILLIS = 60_000;
+
+export const appSummaries = () => poll('skep/apps', { all: true });
+
+export const projects = () => appSummaries().data?.flatMap(({ Project }) => Project ?? []) ?? [];
 
 /** @param {Api.Service} service */
 export const appKeyOf = (service) => stackOf(service) || SERVICE_PREFIX + service.Spec.Name;
@@ -31,34 +38,43 @@ export const appKeyOf = (service) => stackOf(service) || SERVICE_PREFIX + servic
  * @returns {App}
  */
 function createApp(key, services, summary) {
-  const isStack = !key.startsWith(SERVICE_PREFIX);
-  return { key, name: isStack ? key : key.slice(SERVICE_PREFIX.length), isStack, services, summary };
+  const name = key.replace(/^(service|project):/, '');
+  return { key, name, isStack: name === key, services, summary, project: summary?.Project };
 }
+
+/** @param {AppSummary} summary */
+const keyOf = ({ Name, Reference, Stack, Project }) => (Project ? `project:${Reference}` : Stack ? Name : SERVICE_PREFIX + Name);
 
 /** Returns the apps by name, including the stacks from git that are not deployed yet. */
 export function allApps() {
   const services = Map.groupBy(cluster.services.values(), appKeyOf);
-  const summaries = new Map(appSummaries().data?.map((summary) => [summary.Stack ? summary.Name : SERVICE_PREFIX + summary.Name, summary]));
-  const undeployed = [...summaries].filter(([, summary]) => summary.Services.length === 0).map(([key]) => key);
-  return [...new Set([...services.keys(), ...undeployed])]
+  const summaries = new Map(appSummaries().data?.map((summary) => [keyOf(summary), summary]));
+  const others = [...summaries].filter(([, summary]) => summary.Project || summary.Services.length === 0).map(([key]) => key);
+  return [...new Set([...services.keys(), ...others])]
     .map((key) => createApp(key, services.get(key) ?? [], summaries.get(key)))
     .sort((a, b) => compareText(a.name, b.name));
 }
 
 /**
  * An unknown name gives an app without services, which may still have logs and a history.
- * @param {string} keyOrName a stack takes precedence over a service of the same name
+ * @param {string} keyOrName a stack takes precedence over other apps of the same name. NODE/PROJECT also finds a project that has left that node
  */
 export function appNamed(keyOrName) {
   const apps = allApps();
-  return apps.find(({ key }) => key === keyOrName) ?? apps.find(({ name }) => name === keyOrName) ?? createApp(keyOrName, []);
+  return apps.find(({ key }) => key === keyOrName)
+    ?? apps.find(({ name, project }) => name === keyOrName || (project && projectId(project) === keyOrName))
+    ?? apps.find(({ project }) => project?.Name === keyOrName.split('/').at(-1))
+    ?? createApp(keyOrName, []);
 }
 
 /**
- * @param {App} app
+ * @param {Pick<App, 'key'>} app
  * @returns {import('../lib/query.js').Result<Api.Get<'stacks/NAME/history'>>}
  */
 export const appHistory = ({ key }) => poll(`skep/stacks/${encodeURIComponent(key)}/history`, { quick: true });
+
+/** @param {string} app its name in commands */
+export const appTimeline = (app) => poll('skep/apps/history', { app }, TIMELINE_MAX_AGE_MILLIS);
 
 /**
  * Returns the services that could have an update policy, but have none. Setting one would run a job again.
@@ -73,7 +89,8 @@ export const uncheckedServices = ({ services, summary }) => services.filter((ser
  * @param {App} app
  * @param {Api.Finding[]} [findings]
  */
-export const findingsOfApp = ({ key, services, summary }, findings = []) => findings.filter(({ ObjectType, ID }) =>
+export const findingsOfApp = ({ key, services, summary, project }, findings = []) => findings.filter(({ ObjectType, ID }) =>
+  (project && ID === projectId(project)) ||
   (ObjectType === 'stack' && ID === key) ||
   (ObjectType === 'service' && services.some((service) => service.ID === ID)) ||
   (ObjectType === 'volume' && summary?.Volumes.includes(ID)));

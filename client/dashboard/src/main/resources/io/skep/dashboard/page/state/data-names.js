@@ -1,9 +1,9 @@
 // The names that an app's Compose file has for its data.
 
 import { capitalize } from '../lib/format.js';
+import { projects } from './apps.js';
 import { cluster } from './cluster.js';
 import { stackOf } from './model.js';
-import { projects } from './projects.js';
 import { volumeList } from './volumes.js';
 
 /** @typedef {{name: string, app: string}} DataName the app is empty if it is not known */
@@ -32,11 +32,12 @@ function ofVolume({ Name, Stack, Services, ProjectPath, HostPath }) {
 
 /** @param {string} source */
 function ofProject(source) {
-  const project = projects().data?.find(({ Containers }) => Containers.some(({ Mounts }) => Mounts.some((mount) => mount.startsWith(`${source}:`))));
+  const project = projects().find(({ Containers }) => Containers.some(({ Mounts }) => Mounts.some((mount) => mount.startsWith(`${source}:`))));
   if (project?.Directory && source.startsWith(`${project.Directory}/`)) {
     return { name: `.${source.slice(project.Directory.length)}`, app: project.Reference };
   }
-  return project && keyIn(project.Name, source);
+  const anonymous = /^[0-9a-f]{64}$/.test(source) && project?.Containers.flatMap(({ Mounts }) => Mounts).find((mount) => mount.startsWith(`${source}:`));
+  return project && (anonymous ? { name: anonymous.split(':')[1], app: project.Reference } : keyIn(project.Name, source));
 }
 
 /**

@@ -52,7 +52,7 @@ const serviceStates = new WeakMap();
 function stateOf({ Spec }) {
   const apps = appSummaries().data;
   if (apps && !serviceStates.has(apps)) {
-    serviceStates.set(apps, new Map(apps.flatMap(({ Health }) => Health?.Current?.Services ?? []).map((each) => [each.Name, each])));
+    serviceStates.set(apps, new Map(apps.flatMap(({ Health, Project }) => (!Project && Health?.Current?.Services) || []).map((each) => [each.Name, each])));
   }
   return apps && serviceStates.get(apps)?.get(Spec.Name);
 }

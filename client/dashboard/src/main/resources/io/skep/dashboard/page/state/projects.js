@@ -1,11 +1,7 @@
 // The projects: what Docker Compose runs on the nodes.
 
-import { poll } from '../lib/query.js';
-
 /** @typedef {Api.Item<Api.Get<'projects'>>} Project */
 /** @typedef {Api.Item<Project['Containers']>} Member */
-
-export const projects = () => poll('skep/projects');
 
 /**
  * Returns what findings and links call a project.

@@ -2,7 +2,6 @@
 
 import { poll } from '../lib/query.js';
 import { ADMIN_ONLY, denialReason } from './permissions.js';
-import { projects } from './projects.js';
 
 /** @typedef {import('./projects.js').Project} Project */
 
@@ -20,9 +19,3 @@ export function recipeOf(project) {
   const protection = protectionOf(projectKey(project));
   return protection?.Enabled ? protection.Data.find(({ Recipe }) => Recipe) : undefined;
 }
-
-/**
- * Returns the protected project with a name, wherever a failover or a move has taken it.
- * @param {string} name
- */
-export const protectedProject = (name) => projects().data?.find((each) => each.Name === name && each.Node === recipeOf(each)?.Node);

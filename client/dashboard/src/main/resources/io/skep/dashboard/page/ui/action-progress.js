@@ -79,6 +79,7 @@ export class ActionProgress {
         ...(running ? status.split('\n').filter(Boolean) : []).map((line) => ({ label: capitalize(plainText(line)), state: /** @type {const} */ ('working') })),
       ]),
       this.#all('Verdict').map(({ Verdict }) => verdictNotice(Verdict)),
+      this.#all('Note').map(({ Message }) => messageText(Message)),
       this.#all('OldData').map(({ Kept }) => oldDataText(Kept)),
       warningNotices(this.#all('Warning').map(({ Message }) => Message)));
   }

@@ -31,9 +31,9 @@ const BACKUP_PROBLEMS = {
  * @param {App} app
  * @returns {Status}
  */
-export function appStatus({ services, summary }) {
-  if (services.length === 0) {
-    return { label: 'not deployed', tone: 'neutral' };
+export function appStatus({ services, summary, project }) {
+  if ((project?.Containers ?? services).length === 0) {
+    return { label: project ? 'down' : 'not deployed', tone: 'neutral' };
   }
   if (summary?.Health) {
     return healthStatus(summary.Health);
@@ -42,15 +42,26 @@ export function appStatus({ services, summary }) {
   return data || error ? stackStatus(services) : { label: 'checking', tone: 'neutral' };
 }
 
-/** @param {string[]} urls */
-export const nameLinks = (urls) =>
-  urls.map((href) => h('a', { class: 'port name', href, target: '_blank', rel: 'noreferrer' }, href.replace('https://', ''), icon('external')));
+/**
+ * @param {string} href
+ * @param {string} text
+ */
+const outsideLink = (href, text, style = 'port') => h('a', { class: style, href, target: '_blank', rel: 'noreferrer' }, text, icon('external'));
+
+/** @param {import('../state/projects.js').Project} project */
+function projectPorts({ Containers, NodeID }) {
+  const address = cluster.nodes.get(NodeID)?.Status.Addr ?? '';
+  return Containers.flatMap(({ Ports }) => Ports).flatMap((port) => /^(\d+)->\d+\/tcp$/.exec(port)?.[1] ?? [])
+    .map((port) => outsideLink(`http://${address.includes(':') ? `[${address}]` : address}:${port}`, port));
+}
 
 /**
- * Links to an app's HTTPS names or, if it has none, to its published ports.
+ * Links to an app's names or, if it has none, to its published ports.
  * @param {App} app
  */
-export const appLinks = ({ services, summary }) => (summary?.Links.length ? nameLinks(summary.Links) : services.flatMap(portLinks));
+export const appLinks = ({ services, summary, project }) => (summary?.Links.length
+  ? summary.Links.map((href) => outsideLink(href, href.replace('https://', ''), 'port name'))
+  : project ? projectPorts(project) : services.flatMap(portLinks));
 
 /** @param {App} app */
 export const appAudience = ({ summary }) => summary && (summary.Audience || quiet('not published'));
@@ -65,8 +76,8 @@ export function appSurvival({ summary }) {
 }
 
 /** @param {App} app */
-export function appBackup({ summary }) {
-  if (!summary?.Services.length) {
+export function appBackup({ summary, project }) {
+  if (!summary || (summary.Services.length === 0 && !project)) {
     return null;
   }
   const { State, Time } = summary.Backup;
@@ -91,7 +102,7 @@ function newerVersion({ Image, Available, NewerRelease, State }) {
 
 /** @param {App} app */
 export function appVersions({ name, services, summary }) {
-  if (!summary?.Services.length) {
+  if (!summary || services.length === 0) {
     return null;
   }
   const lines = summary.Images.filter(newerVersion)

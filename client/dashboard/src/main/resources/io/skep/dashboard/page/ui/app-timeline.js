@@ -2,7 +2,7 @@
 
 import { h } from '../lib/dom.js';
 import { capitalize, formatDateTime } from '../lib/format.js';
-import { poll } from '../lib/query.js';
+import { appTimeline } from '../state/apps.js';
 import { ADMIN_ONLY, denialReason } from '../state/permissions.js';
 import { actionButtons } from './action-dialog.js';
 import { commandAction } from './command-action.js';
@@ -11,9 +11,6 @@ import { warningNotices } from './messages.js';
 import { table } from './table.js';
 
 /** @typedef {Api.Item<Api.Get<'apps/history'>['Entries']>} Entry */
-
-/** Each request lists the repositories. */
-const MAX_AGE_MILLIS = 60_000;
 
 /** @type {Partial<Record<Entry['Kind'], string>>} */
 const LABELS = { update: 'Roll back', rollback: 'Roll back', backup: 'Restore' };
@@ -49,7 +46,7 @@ function actions(app, { Kind, Command }) {
 export function timelineCard(app) {
   const forget = commandAction({ label: 'Forget', subject: app, permission: ADMIN_ONLY, destructive: true, commands: () => [['app', 'forget', app]] });
   return denialReason(ADMIN_ONLY) === '' && card({ title: 'Timeline', aside: actionButtons([forget]) },
-    whenLoaded(poll('skep/apps/history', { app }, MAX_AGE_MILLIS), ({ Entries, Warnings }) => [
+    whenLoaded(appTimeline(app), ({ Entries, Warnings }) => [
       warningNotices(Warnings),
       table({
         label: 'Timeline',

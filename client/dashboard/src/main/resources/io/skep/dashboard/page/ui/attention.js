@@ -9,6 +9,9 @@ import { card, empty, link, notice, whenLoaded } from './components.js';
 import { findingsList } from './findings-list.js';
 import { operationsCard } from './operations-card.js';
 
+/** @type {Record<string, [string, string] | undefined>} the link that resolves each finding of a server that is not set up yet */
+const FIRST_STEPS = { no_backup: ['Set up backups', 'backups'], no_channel: ['Add a channel', 'notifications'] };
+
 let showAllFindings = false;
 
 /**
@@ -42,10 +45,23 @@ function problems({ Findings, Notices = [], More = 0, Nodes, AppStates }, shown)
     showAllFindings && More > 0 && empty(`And ${plural(More, 'more problem')}.`));
 }
 
+/**
+ * @param {Api.Status} status
+ * @param {number} shown
+ */
+function withFirstSteps(status, shown) {
+  const steps = status.Findings.filter(({ Code }) => FIRST_STEPS[Code]);
+  const Findings = status.Findings.filter((finding) => !steps.includes(finding));
+  return [
+    (Findings.length > 0 || steps.length === 0) && problems({ ...status, Findings }, shown),
+    steps.length > 0 && card('Next steps', findingsList(steps, ({ Code }) => FIRST_STEPS[Code] && link(...FIRST_STEPS[Code]))),
+  ];
+}
+
 /** @param {number} shown the number of findings until the user asks for all */
 export function attention(shown) {
   const status = clusterStatus();
-  return [!(status.error && cluster.error) && whenLoaded(status, (data) => problems(data, shown)), operationsCard(status.data?.Operations)];
+  return [!(status.error && cluster.error) && whenLoaded(status, (data) => withFirstSteps(data, shown)), operationsCard(status.data?.Operations)];
 }
 
 export function statusLinks() {

@@ -57,16 +57,27 @@ function imageUpdate({ Service, Outcome, From, To, Reason }) {
  */
 const imageVersion = (image) => image.replace(/(\w{7})\w*\)$/, 'build $1)');
 
+/** @param {string[]} items volumes, paths and containers */
+const plainNames = (items) => items.map((item) => dataName(item.replace(/^volume /, '')).name);
+
+/** @param {Record<string, string[]>} lists by their titles */
+const itemLists = (lists) => properties(Object.entries(lists).map(([title, items]) => [title, [...new Set(items)].map((item) => h('div', {}, breakable(item)))]));
+
+/** @param {Command.Plans['AppRestore']['Restore']['Outcome']} outcome */
+const outcomeText = ({ Existing, Notes = [] }) =>
+  [Existing.length > 0 && paragraph('The present data and files are kept as old data, until you delete them.'), Notes.map((note) => messageText(note))];
+
 /** @param {Command.Plans['AppRestore']} plan */
 const appRestore = ({ Restore: { App, Node, Time, Images, Data, Outcome } }) => [
   paragraph(Images.length > 0
     ? `Returns ${App}${Node ? ` on ${Node}` : ''} to its backup of ${moment(Time)}, with its settings, and restarts it.`
     : `Restores this from the backup of ${moment(Time)}:`),
-  properties([
-    ['Data', [...new Set(Data.map((source) => dataName(source).name))].map((name) => h('div', {}, name))],
-  ]),
-  Images.length > 0 && properties([['Images', Images.map((image) => h('div', {}, imageVersion(shortImage(image).replace(/@\w+$/, ''))))]]),
-  Outcome.Existing.length > 0 && paragraph('The present data and files are kept as old data, until you delete them.'),
+  itemLists({
+    Data: plainNames(Data),
+    Images: Images.map((image) => imageVersion(shortImage(image).replace(/@\w+$/, ''))),
+    'Also replaces': plainNames(Outcome.Existing).filter((name) => !plainNames(Data).includes(name)),
+  }),
+  outcomeText(Outcome),
 ];
 
 /** @param {Command.Plans['ProjectRollback']} plan */
@@ -77,10 +88,9 @@ function projectRollback({ Rollback: { App, Time, Changes, Data, Left, Remarks, 
   return [
     paragraph(`${Changes.length > 0 ? `Restarts ${App} as it was` : 'Restores this as it was'} just before the update of ${moment(Time)}.`),
     bullets(Changes.map(({ Service, From, To }) => `${Service}: back from ${imageVersion(To)} to ${imageVersion(From)}`)),
-    properties(/** @type {[string, string[]][]} */ ([['Replaces', [...new Set([...Data.filter((source) => !Outcome.Existing.some((item) => item.endsWith(source))), ...Outcome.Existing])]], ['Does not go back', Left]])
-      .filter(([, items]) => items.length > 0).map(([title, items]) => [title, items.map((item) => h('div', {}, breakable(item)))])),
-    paragraph('The present data and files are kept as old data, until you delete them.'),
-    [...Remarks, ...Outcome.Notes ?? []].map((note) => messageText(note)),
+    itemLists({ Replaces: plainNames([...Data, ...Outcome.Existing]), 'Does not go back': Left }),
+    outcomeText(Outcome),
+    Remarks.map((note) => messageText(note)),
   ];
 }
 
@@ -136,6 +146,10 @@ const VIEWS = {
     [...new Set(Moves.map(({ From, To }) => `Moves ${appName(App)} and its data from ${From} back to ${To}.`))].map((text) => paragraph(text)),
     paragraph('Nothing is lost: the app stops while the last changes are copied.'),
   ]),
+  Move: ({ App, Node, Data, Grants }) => [
+    paragraph(`Moves ${App} to ${Node}. Nothing is lost: the app stops while the last changes are copied.`),
+    itemLists({ Data: plainNames(Data), 'Allowed there': Grants }),
+  ],
   Rebalance: rebalance,
 };
 

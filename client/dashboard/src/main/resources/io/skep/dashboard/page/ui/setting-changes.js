@@ -40,7 +40,7 @@ const words = (name) => name.replace(/([a-z])([A-Z])/g, '$1 $2').replaceAll('.',
 /** @param {string} path */
 function labelOf(path) {
   const known = LABELS.find(([pattern]) => pattern.test(path));
-  return known ? path.replace(...known) : capitalize(words(path));
+  return known ? path.replace(...known) : capitalize(path.includes('/') ? path : words(path));
 }
 
 /**

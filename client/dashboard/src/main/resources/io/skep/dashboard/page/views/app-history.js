@@ -1,4 +1,4 @@
-// An app's deployments, and the git repository that they come from.
+// An app's timeline and deployments, and the git repository that they come from.
 
 import { rollBackTo } from '../actions/app-actions.js';
 import { gitActions } from '../actions/git-actions.js';
@@ -13,6 +13,9 @@ import { commitHistory, gitSource, updateHistory } from '../ui/update-tables.js'
 
 /** @param {import('../state/apps.js').App} app */
 export function historyTab(app) {
+  if (app.project) {
+    return timelineCard(app.name);
+  }
   const followed = followedStacks().data?.find(({ Name }) => Name === app.key);
   const history = appHistory(app);
   const git = gitActions(app);

@@ -1,15 +1,18 @@
 // The first tab of an app: its problems, its verdicts, its services and its availability.
 
-import { stackProbes } from '../actions/check-actions.js';
+import { probeSetter } from '../actions/check-actions.js';
 import { checkVersions } from '../actions/update-actions.js';
 import { h } from '../lib/dom.js';
 import { appHistory, findingsOfApp } from '../state/apps.js';
 import { clusterStatus } from '../state/findings.js';
+import { projectId, qualifiedName } from '../state/projects.js';
 import { actionButtons } from '../ui/action-dialog.js';
 import { appAudience, appBackup, appLinks, appSurvival, appVersions } from '../ui/app-facts.js';
 import { availabilityCard } from '../ui/availability.js';
-import { card, notice, properties, relativeTime } from '../ui/components.js';
+import { card, codeLines, link, notice, properties, relativeTime } from '../ui/components.js';
+import { containerTable } from '../ui/container-table.js';
 import { deploymentProgress } from '../ui/deployment-progress.js';
+import { diagnosis } from '../ui/diagnosis.js';
 import { findingsList } from '../ui/findings-list.js';
 import { serviceTable } from '../ui/service-table.js';
 import { chosenProbes, stateNotice } from '../ui/state-notice.js';
@@ -21,10 +24,13 @@ import { deploymentAuthor, deploymentChanges, deploymentResult } from '../ui/upd
 const summaryCard = (app) => card('Summary', properties([
   ['Link', appLinks(app)],
   ['Reachable by', appAudience(app)],
-  ['Probes', chosenProbes(app.summary?.Health?.Current, stackProbes(app))],
+  ['Probes', chosenProbes(app.summary?.Health?.Current, probeSetter(app))],
   ['If its node fails', appSurvival(app)],
   ['Last backup', appBackup(app)],
-  ['Newer version', [appVersions(app), ' ', actionButtons([checkVersions(app)])]],
+  ['Version', app.summary?.Version],
+  ['Newer version', !app.project && [appVersions(app), ' ', actionButtons([checkVersions(app)])]],
+  ['Node', app.project && link(app.project.Node, 'node', app.project.NodeID)],
+  ['Compose files', codeLines(app.project?.Files)],
 ]));
 
 /** @param {Api.StackUpdate} update */
@@ -42,15 +48,18 @@ export function overviewTab(app) {
   // On a single node, only a backup helps, and the summary says whether there is one.
   const notices = findingsOfApp(app, status?.Notices).filter(({ Code }) => Code !== 'app_unprotected' || status?.Nodes?.Total !== 1);
   const health = app.summary?.Health;
-  const lastChange = appHistory(app).data?.Deployments[0];
+  const { project } = app;
+  const lastChange = !project && appHistory(app).data?.Deployments[0];
   return [
-    findings.length > 0 && card('Needs attention', findingsList(findings)),
+    findings.length > 0
+      ? card('Needs attention', findingsList(findings))
+      : project && health?.Current?.State === 'failing' && diagnosis('project', projectId(project)),
     health?.Current
-      ? stateNotice(health.Current, stackProbes(app), findings.some(({ Kind }) => Kind === 'service'))
+      ? stateNotice(health.Current, probeSetter(app), findings.some(({ Kind }) => Kind === 'service'))
       : findings.length === 0 && health?.Cause && notice('warning', `Unobserved: ${health.Cause}`),
     h('div', { class: 'pair' }, app.summary && summaryCard(app), lastChange && lastChangeCard(lastChange)),
-    card('Services', serviceTable(app.services, {})),
-    health && availabilityCard(app.isStack ? 'stack' : 'service', app.name),
+    project ? card('Containers', containerTable(project)) : card('Services', serviceTable(app.services, {})),
+    health && (project ? availabilityCard('project', qualifiedName(project)) : availabilityCard(app.isStack ? 'stack' : 'service', app.name)),
     notices.length > 0 && card('Notices', findingsList(notices)),
   ];
 }

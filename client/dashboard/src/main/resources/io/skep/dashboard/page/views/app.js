@@ -3,19 +3,19 @@
 import { appActions } from '../actions/app-actions.js';
 import { plural } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
-import { appHistory, appNamed } from '../state/apps.js';
+import { appHistory, appNamed, appSummaries } from '../state/apps.js';
 import { totalReplicas } from '../state/model.js';
+import { isUp, projectId } from '../state/projects.js';
 import { followedStacks } from '../state/updates.js';
 import { actionBar } from '../ui/action-dialog.js';
 import { appStatus } from '../ui/app-facts.js';
 import { card, notFound, pageHeader, tabs, whenLoaded } from '../ui/components.js';
-import { exposureCard } from '../ui/exposure-card.js';
 import { logViewer } from '../ui/log-viewer.js';
 import { serviceTable } from '../ui/service-table.js';
 import { historyCard, usageCard, usageCharts } from '../ui/usage-charts.js';
 import { dataTab } from './app-data.js';
 import { historyTab } from './app-history.js';
-import { namesCard } from './app-names.js';
+import { namesTab } from './app-names.js';
 import { overviewTab } from './app-overview.js';
 import { shellTab } from './app-shell.js';
 
@@ -26,10 +26,18 @@ import { shellTab } from './app-shell.js';
 const PARENT = ['All apps'];
 
 /** @param {App} app */
-const logsTab = ({ name, isStack, services: [first] }) => (isStack || !first ? logViewer('name', name) : logViewer('service', first.ID));
+function logsTab({ name, isStack, services: [first], project }) {
+  if (project) {
+    return logViewer('name', project.Standalone ? `container:${project.Containers[0].Service}` : `project:${project.Name}`, project.NodeID);
+  }
+  return isStack || !first ? logViewer('name', name) : logViewer('service', first.ID);
+}
 
 /** @param {App} app */
-function usageTab({ name, services, summary }) {
+function usageTab({ name, services, summary, project }) {
+  if (project) {
+    return historyCard('Usage', { kind: 'project', name: projectId(project) }, usageCharts({}));
+  }
   const stack = { kind: 'service', stack: name };
   return [
     services.length === 1
@@ -39,12 +47,6 @@ function usageTab({ name, services, summary }) {
     card('Now', serviceTable(services, {})),
   ];
 }
-
-/** @param {App} app */
-const namesTab = (app) => [
-  namesCard(app),
-  exposureCard(({ Type, Name }) => Type === 'service' && app.services.some(({ Spec }) => Spec.Name === Name), { showOwner: app.services.length > 1 }),
-];
 
 /** @type {Tab[]} */
 const TABS = [
@@ -83,7 +85,7 @@ function tabbed(app, route, available) {
  */
 function pageWithoutServices(app, route) {
   const followed = followedStacks();
-  const history = appHistory(app);
+  const history = appSummaries().data || appSummaries().error ? appHistory(app) : {};
   if (history.data || followed.data?.some(({ Name }) => Name === app.key)) {
     return [pageHeader({ title: app.name, parent: PARENT, status: appStatus(app), subtitle: 'No services' }), tabbed(app, route, TABS_WITHOUT_SERVICES)];
   }
@@ -92,23 +94,27 @@ function pageWithoutServices(app, route) {
     : [pageHeader({ title: app.name, parent: PARENT }), whenLoaded({}, () => null)];
 }
 
+/** @param {App} app */
+function subtitle({ services, project }) {
+  if (project) {
+    const { Node, Containers } = project;
+    const known = Containers.some(({ State }) => State !== 'unknown');
+    return [`On ${Node}`, known && ` · ${Containers.filter(isUp).length} of ${plural(Containers.length, 'container')} running`];
+  }
+  const { running, desired } = totalReplicas(services);
+  return `${plural(services.length, 'service')} · ${running} of ${plural(desired, 'task')} running`;
+}
+
 /** @param {Route} route */
 export default function appPage(route) {
   const app = appNamed(route.id);
-  const { name, isStack, services } = app;
-  if (services.length === 0) {
+  const { name, isStack, services, project } = app;
+  if (services.length === 0 && !project) {
     return pageWithoutServices(app, route);
   }
-  const { running, desired } = totalReplicas(services);
   const edit = { label: 'Edit', permission: `stack deploy ${name}`, open: () => navigate('deploy', name) };
   return [
-    pageHeader({
-      title: name,
-      parent: PARENT,
-      status: appStatus(app),
-      subtitle: `${plural(services.length, 'service')} · ${running} of ${plural(desired, 'task')} running`,
-      actions: actionBar(appActions(app), isStack ? edit : undefined),
-    }),
+    pageHeader({ title: name, parent: PARENT, status: appStatus(app), subtitle: subtitle(app), actions: actionBar(appActions(app), isStack ? edit : undefined) }),
     tabbed(app, route, TABS),
   ];
 }

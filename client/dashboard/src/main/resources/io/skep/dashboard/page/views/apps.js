@@ -9,12 +9,10 @@ import { allApps, appSummaries, uncheckedServices } from '../state/apps.js';
 import { cluster } from '../state/cluster.js';
 import { urgency } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
-import { projectId, projects, servicesOf } from '../state/projects.js';
 import { guardedButton, reasonList } from '../ui/action-dialog.js';
 import { appAudience, appBackup, appLinks, appStatus, appSurvival, appVersions } from '../ui/app-facts.js';
 import { attention, statusLinks } from '../ui/attention.js';
 import { badge, card, link, pageHeader, search, whenLoaded } from '../ui/components.js';
-import { projectAudience, projectLinks, projectStatus } from '../ui/project-facts.js';
 import { table } from '../ui/table.js';
 
 /** More would push the apps off a phone's screen. */
@@ -31,7 +29,8 @@ function deployButton() {
  * The app's page has the button that starts the checks.
  * @param {import('../state/apps.js').App} app
  */
-const versionsCell = (app) => [appVersions(app), uncheckedServices(app).length > 0 && h('div', {}, link('Set up checks', 'app', app.key))];
+const versionsCell = (app) => [app.summary?.Version, app.services.length > 0 && h('small', {}, 'Newer: ', appVersions(app)),
+  uncheckedServices(app).length > 0 && h('div', {}, link('Set up checks', 'app', app.key))];
 
 /**
  * @param {import('../state/apps.js').App[]} apps
@@ -45,31 +44,16 @@ function appTable(apps, whenEmpty) {
     key: (app) => app.key,
     whenEmpty,
     columns: [
-      { title: 'App', cell: (app) => h('a', { href: routeTo('app', app.key), 'data-app': app.summary?.Name }, app.name), sortKey: (app) => app.name },
+      { title: 'App', cell: (app) => h('a', { href: routeTo('app', app.project ? app.name : app.key), 'data-app': app.summary?.Name }, app.name), sortKey: (app) => app.name },
       { title: 'Status', cell: (app) => badge(appStatus(app)), sortKey: (app) => urgency(appStatus(app)) },
       { title: 'Link', cell: appLinks },
       hasVerdicts && { title: 'Reachable by', cell: appAudience, sortKey: (app) => app.summary?.Audience ?? '' },
       hasVerdicts && { title: 'If its node fails', cell: appSurvival, sortKey: (app) => app.summary?.SurvivalText ?? '' },
       hasVerdicts && { title: 'Last backup', cell: appBackup, sortKey: (app) => Date.parse(app.summary?.Backup.Time ?? '') || 0 },
-      hasVerdicts && { title: 'Newer version', cell: versionsCell },
+      hasVerdicts && { title: 'Version', cell: versionsCell },
     ],
   });
 }
-
-/** @param {import('../state/projects.js').Project[]} rows */
-const projectTable = (rows) => table({
-  label: 'Projects',
-  rows,
-  key: projectId,
-  whenEmpty: '',
-  columns: [
-    { title: 'Project', cell: (project) => link(project.Reference, 'project', projectId(project)), sortKey: (project) => project.Name },
-    { title: 'Status', cell: (project) => badge(projectStatus(project)), sortKey: (project) => urgency(projectStatus(project)) },
-    { title: 'Link', cell: projectLinks },
-    { title: 'Reachable by', cell: projectAudience, sortKey: (project) => project.Audience },
-    { title: 'Node', cell: (project) => link(project.Node, 'node', project.NodeID), sortKey: (project) => project.Node },
-  ],
-});
 
 function removedLink() {
   const count = poll('skep/removed-stacks').data?.length ?? 0;
@@ -80,8 +64,7 @@ export default function appsPage() {
   const { field, matches, active } = search('Search apps');
   const { button, reason } = deployButton();
   const { error } = appSummaries();
-  const apps = allApps().filter(({ name, services, summary }) => matches(name, ...services.map(({ Spec }) => Spec.Name), ...summary?.Links ?? []));
-  const found = (projects().data ?? []).filter((project) => matches(project.Reference, ...servicesOf(project), ...project.Links));
+  const apps = allApps().filter(({ name, services, summary }) => matches(name, ...summary?.Services ?? services.map(({ Spec }) => Spec.Name), ...summary?.Links ?? []));
   return [
     pageHeader({
       title: 'Apps',
@@ -90,8 +73,6 @@ export default function appsPage() {
     }),
     attention(FINDINGS_SHOWN),
     Boolean(error) && !cluster.error && !isUnsupported(error) && whenLoaded({ error }, () => null),
-    cluster.loaded && found.length > 0 && card('Projects', projectTable(found)),
-    cluster.loaded && (apps.length > 0 || found.length === 0) &&
-      card(found.length > 0 ? 'Stacks' : '', appTable(apps, active ? 'No app matches your search.' : 'No apps yet. To deploy one, all you need is its Compose file.')),
+    cluster.loaded && card('', appTable(apps, active ? 'No app matches your search.' : 'No apps yet. To deploy one, all you need is its Compose file.')),
   ];
 }

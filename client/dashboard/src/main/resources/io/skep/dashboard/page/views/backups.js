@@ -1,15 +1,16 @@
 // What each app would lose with its machine, the backup settings, and the latest result of each step.
 
-import { backupActions, decideOn, removeRepository, retentionText, scheduleText } from '../actions/backup-actions.js';
+import { backupActions, removeRepository, retentionText, scheduleText } from '../actions/backup-actions.js';
 import { noticeLines } from '../actions/forms.js';
 import { h } from '../lib/dom.js';
-import { capitalize, formatBytes } from '../lib/format.js';
+import { capitalize } from '../lib/format.js';
 import { ADMIN_ONLY, denialReason } from '../state/permissions.js';
 import { backupStatus } from '../state/volumes.js';
 import { actionBar, actionButtons } from '../ui/action-dialog.js';
 import { badge, card, code, empty, pageHeader, properties, quiet, relativeTime, whenLoaded } from '../ui/components.js';
 import { declaredMark } from '../ui/declared-notice.js';
 import { messageText } from '../ui/messages.js';
+import { savedDataTable } from '../ui/saved-data.js';
 import { table } from '../ui/table.js';
 
 /**
@@ -50,17 +51,7 @@ const appTables = (apps) => [
       { title: 'Last drill', cell: lastDrill },
     ],
   })),
-  card('Data', table({
-    label: 'Volumes and host paths',
-    rows: apps.flatMap(({ App, Choices }) => Choices.map((choice) => ({ App, ...choice }))),
-    key: ({ App, Node, Source }) => `${App} ${Node} ${Source}`,
-    whenEmpty: 'The first run lists the data.',
-    columns: [
-      { title: 'Data', cell: (data) => [code(data.Source), h('small', {}, data.App)] },
-      { title: 'Saved', style: 'number', cell: (data) => (data.Saved ? (data.Bytes > 0 && formatBytes(data.Bytes)) || 'yes' : quiet('no')) },
-      { title: 'Actions', style: 'buttons', cell: (data) => actionButtons([decideOn(data.Saved ? 'exclude' : 'include', data)]) },
-    ],
-  })),
+  card('Data', savedDataTable(apps)),
 ];
 
 /** @param {NonNullable<Api.BackupStatus['Repositories']>} repositories */

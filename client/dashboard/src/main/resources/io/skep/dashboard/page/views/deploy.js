@@ -8,6 +8,7 @@ import { emptyProject, fileAt, withUploads } from '../lib/project-files.js';
 import { poll } from '../lib/query.js';
 import { delay, redraw } from '../lib/redraw.js';
 import { currentRoute, navigate } from '../lib/route.js';
+import { appHistory } from '../state/apps.js';
 import { reloadCluster } from '../state/cluster.js';
 import { currentUser, denialReason } from '../state/permissions.js';
 import { guardedButton, reasonList } from '../ui/action-dialog.js';
@@ -240,6 +241,18 @@ function draftNotice({ edited, restored, stored }) {
   return restored && notice('busy', 'This draft is not deployed. It stays until you close this tab or your session ends.');
 }
 
+/**
+ * Offers the files of the last deployment if that was undone, so that a mistake can be corrected.
+ * @param {Draft} draft
+ */
+function undoneNotice(draft) {
+  const last = appHistory({ key: draft.stack }).data?.Deployments[0];
+  const undone = last && ['rolled_back', 'aborted'].includes(last.Phase);
+  const files = undone && poll(`skep/stacks/${encodeURIComponent(draft.stack)}/source`, { deployment: last.Number }).data?.Project;
+  return files && JSON.stringify(files) !== JSON.stringify(draft.request.Edited) && notice('warning', `Deployment ${last.Number} failed, and was undone. `,
+    h('button', { type: 'button', class: 'small', onclick: () => edit(draft, { Edited: files }) }, 'Continue with its files'));
+}
+
 // Unchanged files are read again next time, so that they are current. Edits come back from the browser's storage, or else stay here.
 addEventListener('hashchange', () => {
   const { view, id } = currentRoute();
@@ -268,6 +281,7 @@ export default function deployPage({ id: stack }) {
       actions: draft.edited && h('button', { type: 'button', onclick: () => discard(draft) }, 'Discard edits'),
     }),
     draftNotice(draft),
+    exists && draft.opened && !draft.edited && undoneNotice(draft),
     draft.opened && sourceNotice(stack, draft.opened),
     stack && !draft.opened
       ? (draft.error ? notice('critical', draft.error) : card('', empty(draft.busy)))

@@ -250,7 +250,7 @@ function undoneNotice(draft) {
   const undone = last && ['rolled_back', 'aborted'].includes(last.Phase);
   const files = undone && poll(`skep/stacks/${encodeURIComponent(draft.stack)}/source`, { deployment: last.Number }).data?.Project;
   return files && JSON.stringify(files) !== JSON.stringify(draft.request.Edited) && notice('warning', `Deployment ${last.Number} failed, and was undone. `,
-    h('button', { type: 'button', class: 'small', onclick: () => edit(draft, { Edited: files }) }, 'Continue with its files'));
+    h('button', { type: 'button', class: 'small', onclick: () => edit(draft, { Edited: /** @type {Draft['request']['Edited']} */ (files) }) }, 'Continue with its files'));
 }
 
 // Unchanged files are read again next time, so that they are current. Edits come back from the browser's storage, or else stay here.

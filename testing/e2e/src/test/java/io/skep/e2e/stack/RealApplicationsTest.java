@@ -91,7 +91,7 @@ class RealApplicationsTest {
     /** Keeps the output of {@code skep status} if it calls a running task unreachable. */
     private void checkStatus() {
         String status = manager.skep("status").out();
-        assertThat(status).contains("Services");
+        assertThat(status).contains("Apps  ");
         if (status.contains("none is reachable") || status.contains("not fully reachable")) {
             falseAlarms.add(status);
         }

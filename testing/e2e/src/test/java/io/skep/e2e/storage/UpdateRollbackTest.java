@@ -111,6 +111,9 @@ class UpdateRollbackTest {
             server.publish("web:latest", "3", LedgerServer.BREAKS + " # again");
             server.sh(UPDATE);
             rows = server.awaitMigration();
+            // Each minute, the daemon deletes points from a full disk. A restart postpones that.
+            server.host.stop();
+            server.host.restart();
             String fill = "fallocate -l $(($(df --output=avail -B1 . | tail -1) - (%d << 20))) ../filler";
             server.sh(fill.formatted(20) + "; skep app rollback shop --yes; rm ../filler");
             server.requireRows(rows);

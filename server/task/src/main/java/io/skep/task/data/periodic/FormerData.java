@@ -132,7 +132,7 @@ final class FormerData {
     boolean hasNoOwnWrites(VolumeClaim claim, PeriodicOrder order) throws IOException {
         SentData sent = leases.sentData(claim.getName());
         Path root = sent.getSuperseded() || order.getReplaceList().contains(claim.getName()) ? find(claim) : null;
-        return root != null && TreeFingerprint.of(root).equals(Optional.of(sent.getFingerprint()));
+        return root != null && new TreeFingerprint().of(root).equals(Optional.of(sent.getFingerprint()));
     }
 
     /** Decides whether the old data becomes the base of a new copy, and where the replaced files go. */

@@ -61,6 +61,7 @@ final class PeriodicSource implements VolumeWorker {
     private final ClaimedPaths paths;
     private final PausedPass writers;
     private final SourceLeases leases;
+    private final TreeFingerprint trees;
     private final Function<Path, CopyRefresher> refreshers;
     private final PeriodicReport.Builder report = PeriodicReport.newBuilder();
     private final VolumeProgress.Builder progress = VolumeProgress.newBuilder();
@@ -81,6 +82,7 @@ final class PeriodicSource implements VolumeWorker {
             ClaimedPaths paths,
             PausedPass writers,
             SourceLeases leases,
+            TreeFingerprint trees,
             Function<Path, CopyRefresher> refreshers,
             ProjectSet projects) {
         this.projects = projects;
@@ -92,6 +94,7 @@ final class PeriodicSource implements VolumeWorker {
         this.paths = paths;
         this.writers = writers;
         this.leases = leases;
+        this.trees = trees;
         this.refreshers = refreshers;
     }
 
@@ -150,7 +153,7 @@ final class PeriodicSource implements VolumeWorker {
             checks.requireNoWriters(true);
         }
         Map<String, ByteString> fingerprints = new HashMap<>();
-        roots.forEach((source, root) -> TreeFingerprint.of(root).ifPresent(hash -> fingerprints.put(source, hash)));
+        roots.forEach((source, root) -> trees.of(root).ifPresent(hash -> fingerprints.put(source, hash)));
         send(refreshers.apply(manifests), roots);
         for (VolumeClaim claim : found) {
             recordSent(claim, fingerprints.getOrDefault(ClaimedPaths.source(claim), ByteString.EMPTY));

@@ -4,6 +4,7 @@ import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.Times;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.CopyRefresher;
+import io.skep.engine.copy.TreeFingerprint;
 import io.skep.engine.volume.NameLocks;
 import io.skep.engine.volume.Volumes;
 import io.skep.task.data.lease.LeaseGuard;
@@ -40,6 +41,7 @@ public final class PeriodicWorkers {
     private final ClaimedPaths paths;
     private final PausedPass writers;
     private final SourceLeases leases;
+    private final TreeFingerprint trees = new TreeFingerprint();
     private final LeaseGuard guard;
     private final StandbyPlaces places;
     private final FormerData former;
@@ -118,7 +120,8 @@ public final class PeriodicWorkers {
         ProjectSet projects = new ProjectSet(operation, this::projects);
         return switch (operation.getPeriodic().getRole()) {
             case SEND ->
-                new PeriodicSource(operation, context, checks, paths, writers, leases, this::refresher, projects);
+                new PeriodicSource(
+                        operation, context, checks, paths, writers, leases, trees, this::refresher, projects);
             case RECEIVE ->
                 onCopy(operation, new PeriodicTarget(operation, context, places, former, emptied, guard, projects));
             case INSTALL ->

@@ -308,7 +308,7 @@ final class CopyInstallerTest implements VolumeOperator.Context {
             leases.setSentData(
                     "photos",
                     SentData.newBuilder()
-                            .setFingerprint(TreeFingerprint.of(photos).orElseThrow())
+                            .setFingerprint(new TreeFingerprint().of(photos).orElseThrow())
                             .setCopyId("away")
                             .setPass(7)
                             .build());
